@@ -194,7 +194,7 @@ lint-scripts:
 	scripts/lint-scripts
 
 lint-clients:
-	scripts/lint-clients
+	tests/clients/lint
 
 lint-compilers:
 	scripts/check-compilers
@@ -428,7 +428,7 @@ bench-java: engine-jni
 	mv target/bench/jmh.part.json target/bench/jmh.json
 
 test-clients: lint-clients engine-jni reports ## docs/clients.md: each client library over the quota; CLIENTS=sarama,kafkajs tests only these, KAFKA=3.5.2 an older broker
-	scripts/build-clients $(subst $(comma), ,$(CLIENTS))
+	tests/clients/build $(subst $(comma), ,$(CLIENTS))
 	$(if $(KAFKA),scripts/broker-jars $(KAFKA))
 	$(IT) -Dit.test=ClientLibraries -Dtollgate.clients=$(CLIENTS) $(if $(KAFKA),-Dtollgate.clients.kafka=$(KAFKA))
 

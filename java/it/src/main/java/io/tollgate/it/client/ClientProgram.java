@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * A running program from {@code client-tests/}, which creates many producers. It is built into
+ * A running program from {@code tests/clients/}, which creates many producers. It is built into
  * {@code target/clients}.
  */
 public final class ClientProgram implements AutoCloseable {
@@ -76,7 +76,7 @@ public final class ClientProgram implements AutoCloseable {
             ChildProcess build = ChildProcess.start(
                     List.of(
                             BuildTree.repository()
-                                    .resolve("scripts/build-clients")
+                                    .resolve("tests/clients/build")
                                     .toString(),
                             name),
                     BuildTree.repository(),
@@ -94,12 +94,12 @@ public final class ClientProgram implements AutoCloseable {
         }
     }
 
-    /** @param mode one of those in client-tests/README.md */
+    /** @param mode one of those in tests/clients/README.md */
     static ClientProgram start(String name, String mode, BrokerProcess broker, String topic, Load load)
             throws IOException {
         Path program = HOME.resolve(name);
         if (!Files.isExecutable(program)) {
-            throw new IllegalStateException(program + " has not been built (scripts/build-clients " + name + ")");
+            throw new IllegalStateException(program + " has not been built (tests/clients/build " + name + ")");
         }
         Path logs = Files.createDirectories(BuildTree.itTarget().resolve("clients"));
         Path output = logs.resolve(topic + ".out");

@@ -19,7 +19,7 @@ import javax.management.JMException;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Runs a program from {@code client-tests/} against a guarded broker. Compares what the program
+ * Runs a program from {@code tests/clients/} against a guarded broker. Compares what the program
  * reported, what the broker counted, and what a Java consumer reads from the topic.
  *
  * @param program its name under target/clients

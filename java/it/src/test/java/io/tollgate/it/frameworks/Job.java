@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/** A running program from {@code client-tests/frameworks}. */
+/** A running program from {@code tests/clients/frameworks}. */
 final class Job implements AutoCloseable {
     private static final Duration LIMIT = Duration.ofMinutes(10);
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
@@ -26,7 +26,7 @@ final class Job implements AutoCloseable {
         this.output = output;
     }
 
-    /** @param numbers the arguments behind the topic, as in client-tests/README.md */
+    /** @param numbers the arguments behind the topic, as in tests/clients/README.md */
     static Job start(String program, BrokerProcess broker, String topic, int... numbers) throws IOException {
         Path launcher = BuildTree.repository().resolve("target/clients/" + program);
         List<String> command = new ArrayList<>(List.of(launcher.toString(), broker.bootstrap(), topic));

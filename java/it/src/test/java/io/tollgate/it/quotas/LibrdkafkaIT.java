@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests librdkafka with a program of {@code client-tests/} that uses the Python package
+ * Tests librdkafka with a program of {@code tests/clients/} that uses the Python package
  * confluent-kafka.
  */
 @NeedsTools
