@@ -257,14 +257,14 @@ test-deploy:
 	@scripts/check-tools deploy
 	$(MAKE) test-pods engine-jni broker-jars
 	scripts/maven package -DskipTests -am -pl kafka
-	scripts/maven -f ../packaging/deploy-tests dependency:copy-dependencies
-	$$(scripts/venv deploy packaging/deploy-tests/requirements.txt) packaging/deploy-tests/test_deploy.py
+	scripts/maven -f ../tests/deploy dependency:copy-dependencies
+	$$(scripts/venv deploy tests/deploy/requirements.txt) tests/deploy/test_deploy.py
 
 # A real API server must admit the pods of examples/deploy.
 test-pods:
 	@scripts/check-tools pods
 	home=$$(scripts/conda kubernetes etcd=3.4.16 kubernetes-server=1.34.3 kubernetes-client=1.34.3) && \
-		PATH="$$home/bin:$$PATH" packaging/deploy-tests/test_pods.py
+		PATH="$$home/bin:$$PATH" tests/deploy/test_pods.py
 
 # The unit tests, and those with real brokers that are neither @Ci nor @Release. TEST=NAME runs a
 # single class. Those with real brokers end in IT, and some need the tools of CI.
