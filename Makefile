@@ -101,7 +101,7 @@ examples: lib ## The C and C++ examples: target/examples-c
 	@$(MAKE) --no-print-directory -C examples
 
 image: $(PORTABLE_JAR) ## The agent's jar for other machines with this processor, and its image: dist/
-	@scripts/image
+	@packaging/image
 
 install: $(C_LIBRARY) ## The C library under PREFIX; see make uninstall
 	@scripts/install
@@ -110,7 +110,7 @@ install-cli: $(CLI) ## The tool under PREFIX; see make uninstall-cli
 	@scripts/install-cli
 
 release: tools ## All files of a release, in dist/; GPG_KEY=ID signs them
-	@scripts/release
+	@packaging/release
 
 clean:
 	$(CARGO) clean
@@ -132,12 +132,12 @@ $(CLI): $(shell find src cli/src -type f) Cargo.toml cli/Cargo.toml Cargo.lock s
 	@touch $@
 
 # This target is a file, so that `make image` after `make release` keeps the jar for both processors.
-$(PORTABLE_JAR): $(shell find src java -name target -prune -o -type f -print) Cargo.toml Cargo.lock scripts/build-native
+$(PORTABLE_JAR): $(shell find src java -name target -prune -o -type f -print) Cargo.toml Cargo.lock packaging/build-native
 	@scripts/check-tools image
-	scripts/build-native --own-jar
+	packaging/build-native --own-jar
 	scripts/maven clean package -Prelease -Dmaven.test.skip -am -pl kafka
 	cp java/kafka/target/$(@F) target/native
-	scripts/sbom target/native/$(@F) > /dev/null
+	packaging/sbom target/native/$(@F) > /dev/null
 	install -D -m 644 target/native/$(@F) $@
 
 engine-jni:

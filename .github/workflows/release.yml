@@ -17,7 +17,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
-      - run: scripts/publish
+      - run: packaging/publish
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
@@ -27,6 +27,6 @@ jobs:
       - run: make release
         env:
           GPG_KEY: ${{ vars.GPG_KEY }}
-      - run: scripts/publish github
+      - run: packaging/publish github
         env:
           GH_TOKEN: ${{ github.token }}

@@ -140,7 +140,7 @@
   </build>
 
   <profiles>
-    <!-- A release has a library for each CPU, from scripts/build-native. -->
+    <!-- A release has a library for each CPU, from packaging/build-native. -->
     <profile>
       <id>release</id>
       <build>

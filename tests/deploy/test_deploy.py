@@ -149,7 +149,7 @@ class Deploy(unittest.TestCase):
 
     def test_the_image_copies_the_jar_on_both_cpus(self):
         image = self.work / "image.tar"
-        subprocess.run([ROOT / "scripts/image", AGENT, image], check=True)
+        subprocess.run([ROOT / "packaging/image", AGENT, image], check=True)
         for architecture, cpu in {"amd64": "x86_64", "arm64": "aarch64"}.items():
             with self.subTest(cpu):
                 layout, bundle, target = (self.work / f"{cpu}-{name}" for name in ("layout", "bundle", "target"))
