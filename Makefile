@@ -212,36 +212,36 @@ test-rust-long:
 	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni --tests -- --ignored long_
 
 test-loom:
-	scripts/loom 1
+	loom-tests/run 1
 
 # Compares drawn races with a sequential model. See loom-tests/README.md.
 test-search:
-	scripts/loom search
+	loom-tests/run search
 
 # Runs all models and scenarios.
 loom:
-	scripts/loom
+	loom-tests/run
 
 # Weakens each memory ordering in turn, and expects its models to fail.
 loom-weakened:
 	python3 loom-tests/weaken.py
 
 test-c: lib
-	scripts/test-c
+	tests/c/run
 
 # The programs of docs/library.md, from an installed copy outside the checkout.
 test-library: java lib
 	tests/install/library-page
 
 test-c-all: lib
-	scripts/test-c all
+	tests/c/run all
 	$(CARGO) test --locked --workspace --features jni --test external -- --ignored
 
 test-valgrind: lib
-	scripts/test-c valgrind
+	tests/c/run valgrind
 
 tsan:
-	scripts/tsan
+	tests/tsan/run
 
 broker-jars:
 	scripts/broker-jars
@@ -355,7 +355,7 @@ test-release: release
 test-platforms:
 	@scripts/check-tools platforms
 	$(MAKE) release
-	scripts/test-platforms
+	tests/platforms/run
 
 test-demo: java
 	QUICK=1 scripts/demo
@@ -397,7 +397,7 @@ soak:
 # Gives random bytes to the C ABI, to restore, and to the readers of a broker's files. Each runs for
 # 60 seconds, or for SECONDS.
 fuzz:
-	SECONDS_EACH=$(or $(SECONDS),60) scripts/fuzz
+	SECONDS_EACH=$(or $(SECONDS),60) fuzz/run
 
 ## Update generated files and measured pages
 
@@ -449,7 +449,7 @@ test-heap-day: engine-jni reports ## docs/measurements.md: PagerDuty's whole day
 
 test-kafka-suite: engine-jni reports ## docs/measurements.md: Kafka's own tests with the agent, in an hour; KAFKA=4.0.0 and CLASSES=a,b select some
 	scripts/maven package -DskipTests -am -pl kafka
-	scripts/kafka-suite
+	java/kafka-suite/run
 
 # The tests behind docs/rates.md.
 rates: engine-jni

@@ -1,4 +1,4 @@
-# The tests of the C and C++ interfaces, for one compiler and at most one sanitizer. scripts/test-c
+# The tests of the C and C++ interfaces, for one compiler and at most one sanitizer. tests/c/run
 # builds the library, and runs each combination.
 cmake_minimum_required(VERSION 3.16)
 project(TollgateTests C CXX)

@@ -40,7 +40,7 @@ def image_volume(system: str, architecture: str) -> list[str]:
 
 
 def debian(architecture: str) -> list[str]:
-    """scripts/test-platforms has unpacked it."""
+    """tests/platforms/run has unpacked it."""
     root = OUT / f"trixie-{architecture}/root"
     return [
         "--ro-bind", str(root / "usr"), "/usr", "--symlink", "usr/lib", "/lib", "--symlink", "usr/lib64", "/lib64",

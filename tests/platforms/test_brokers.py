@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Floods brokers that have the released jar, on the systems of systems.py. Each must pack and live.
-scripts/test-platforms runs this. The logs stay in target/platforms/brokers."""
+tests/platforms/run runs this. The logs stay in target/platforms/brokers."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-//! Data races on purpose. scripts/tsan builds this program with the flags and the suppressions of
+//! Data races on purpose. tests/tsan/run builds this program with the flags and the suppressions of
 //! the real run, and expects a report. So if ThreadSanitizer reports nothing in the real run, it
 //! did look.
 //!
