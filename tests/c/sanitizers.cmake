@@ -5,7 +5,7 @@ add_compile_options(-fsanitize=${SANITIZER})
 if(SANITIZER STREQUAL address)
   # UBSan ends the program by a trap, so it needs no second runtime beside Rust's.
   add_compile_options(-fsanitize=undefined -fsanitize-undefined-trap-on-error)
-  tested(smoke c11 c/smoke.c)
+  tested(smoke c11 ${smoke})
   tested(suite c++17 ${suite})
   tested(threads c++17 cpp/threads.cpp)
   vectors(c-vectors c11 c/vectors.c)

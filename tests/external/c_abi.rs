@@ -2,7 +2,7 @@
 //! both libraries and run, and nothing but our symbols is exported.
 
 use crate::program::{library, root, run, scratch};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 #[derive(Clone, Copy)]
@@ -21,6 +21,16 @@ fn compiler() -> Command {
     cc
 }
 
+/// The C files of a folder, or the one file that `source` names.
+fn c_files(source: &Path) -> Vec<PathBuf> {
+    if source.is_file() {
+        return vec![source.to_owned()];
+    }
+    let entries = source.read_dir().expect("a file or a folder");
+    let files = entries.map(|entry| entry.expect("a readable folder").path());
+    files.filter(|file| file.extension().is_some_and(|extension| extension == "c")).collect()
+}
+
 /// Compiles `source`, links and runs it. Returns what it printed.
 fn compile_and_run(source: &str, standard: &str, link: Link) -> String {
     let libraries = library();
@@ -34,7 +44,7 @@ fn compile_and_run(source: &str, standard: &str, link: Link) -> String {
     cc.arg(format!("-std={standard}"))
         .args(["-O1", "-I"])
         .arg(root().join("include"))
-        .arg(root().join(source))
+        .args(c_files(&root().join(source)))
         .arg("-o")
         .arg(&program);
     match link {
@@ -46,7 +56,7 @@ fn compile_and_run(source: &str, standard: &str, link: Link) -> String {
     // The static library needs these; the shared one does not mind.
     cc.args(["-lpthread", "-ldl", "-lm"]);
     run(&mut cc);
-    // smoke.c writes here. Each way of linking has a file of its own.
+    // The smoke test writes here. Each way of linking has a file of its own.
     let file = program.with_extension("snapshot");
     // Cargo's LD_LIBRARY_PATH may lead to an old libtollgate.so.
     let mut program = Command::new(program);
@@ -67,7 +77,7 @@ fn assert_smoke(printed: &str) {
 /// tests/CMakeLists.txt runs it with the static one.
 #[test]
 fn smoke_with_the_shared_library() {
-    assert_smoke(&compile_and_run("tests/c/smoke.c", "c11", Link::Shared));
+    assert_smoke(&compile_and_run("tests/c/smoke", "c11", Link::Shared));
 }
 
 #[test]

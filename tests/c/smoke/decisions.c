@@ -1,0 +1,296 @@
+/* An engine's decisions, its principals, and its limits. */
+#include "check.h"
+
+static int decisions(tollgate_engine *engine) {
+    uint32_t bob = 0, again = 0;
+    CHECK(tollgate_intern(engine, NAME("bob"), 1000, &bob) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_intern(engine, NAME("bob"), 1000, &again) == TOLLGATE_STATUS_OK);
+    CHECK(bob == again);
+    CHECK(tollgate_is_live(engine, bob));
+
+    CHECK(kind(tollgate_touch(engine, bob, 7, 1000)) == TOLLGATE_KIND_NEW);
+    CHECK(!tollgate_contains(engine, bob, 7, 1000));
+    uint64_t first = tollgate_track(engine, bob, 7, 1000);
+    CHECK(kind(first) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_decision_retry_after_ms(first) == 0);
+    CHECK(kind(tollgate_track(engine, bob, 7, 1000)) == TOLLGATE_KIND_KNOWN);
+    CHECK(kind(tollgate_touch(engine, bob, 7, 1000)) == TOLLGATE_KIND_KNOWN);
+    CHECK(tollgate_contains(engine, bob, 7, 1000));
+    CHECK(kind(tollgate_remember(engine, bob, UINT64_MAX, 1000)) == TOLLGATE_KIND_KNOWN);
+    CHECK(tollgate_contains(engine, bob, UINT64_MAX, 1000));
+
+    tollgate_stats stats;
+    CHECK(tollgate_read_stats(engine, bob, 1000, &stats) == TOLLGATE_STATUS_OK);
+    CHECK(stats.admitted == 1);
+    CHECK(stats.throttled == 0);
+    CHECK(stats.live_pids == 2);
+    CHECK(stats.bytes > 0);
+    CHECK(isnan(stats.quota_per_hour));
+
+    /* A quota of one an hour, spaced evenly, holds from the next call on. So do changes to
+     * unlimited and back to the default. */
+    char error[160] = "";
+    CHECK(tollgate_set_quota(engine, NAME("bob"), 0.0, 0.0, 1000, error, sizeof error) == TOLLGATE_STATUS_OUT_OF_RANGE);
+    CHECK(strstr(error, "= 0: must be ") != NULL);
+    CHECK(tollgate_set_quota(engine, NAME("bob"), 1.0, 0.0, 1000, error, sizeof error) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, bob, 8, 1000)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(kind(tollgate_track(engine, bob, 9, 1000)) == TOLLGATE_KIND_THROTTLED);
+    CHECK(tollgate_read_stats(engine, bob, 1000, &stats) == TOLLGATE_STATUS_OK);
+    CHECK(stats.quota_per_hour == 1.0);
+    CHECK(stats.throttled == 1);
+    CHECK(tollgate_set_unlimited(engine, NAME("bob"), 1000) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, bob, 9, 1000)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_set_default_quota(engine, 1.0, 0.0, 1000, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, bob, 10, 1000)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_clear_quota(engine, NAME("bob"), 1000) == TOLLGATE_STATUS_OK);
+    /* The last quota was used up, so the next one starts without tokens. */
+    CHECK(kind(tollgate_track(engine, bob, 12, 1000)) == TOLLGATE_KIND_THROTTLED);
+    CHECK(tollgate_clear_default_quota(engine, 1000) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, bob, 12, 1000)) == TOLLGATE_KIND_ADMITTED);
+
+    tollgate_totals totals;
+    CHECK(tollgate_read_totals(engine, 1000, &totals) == TOLLGATE_STATUS_OK);
+    CHECK(totals.principals == 1);
+    CHECK(totals.stats.throttled == 2);
+    CHECK(totals.stats.admitted == 5);
+    CHECK(totals.memory_bytes > 0);
+
+    /* Idle for more than a window: swept, and the handle is stale. */
+    CHECK(tollgate_sweep(engine, 1000 + 3 * (uint64_t)HOUR) == 1);
+    CHECK(!tollgate_is_live(engine, bob));
+    CHECK(kind(tollgate_track(engine, bob, 7, 1000 + 3 * (uint64_t)HOUR)) == TOLLGATE_KIND_STALE);
+    CHECK(tollgate_read_stats(engine, bob, 1000, &stats) == TOLLGATE_STATUS_STALE);
+    return 0;
+}
+
+static int principals(tollgate_engine *engine) {
+    uint32_t handles[3] = {0, 0, 0}, carol = 0;
+    size_t count = 77, length = 0;
+    char name[8];
+    CHECK(tollgate_list_principals(engine, NULL, 0, &count) == TOLLGATE_STATUS_OK);
+    CHECK(count == 0);
+    CHECK(tollgate_intern(engine, NAME("carol"), 0, &carol) == TOLLGATE_STATUS_OK);
+    uint32_t dave = 0;
+    CHECK(tollgate_intern(engine, NAME("dave, with a long name"), 0, &dave) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_list_principals(engine, handles, 1, &count) == TOLLGATE_STATUS_OK);
+    CHECK(count == 2 && handles[0] != 0 && handles[1] == 0);
+    CHECK(tollgate_list_principals(engine, handles, 3, &count) == TOLLGATE_STATUS_OK);
+    CHECK(count == 2 && handles[2] == 0);
+    CHECK((handles[0] == carol && handles[1] == dave) || (handles[0] == dave && handles[1] == carol));
+    CHECK(tollgate_principal_name(engine, carol, name, sizeof name, &length) == TOLLGATE_STATUS_OK);
+    CHECK(strcmp(name, "carol") == 0 && length == 5);
+    CHECK(tollgate_principal_name(engine, dave, name, sizeof name, &length) == TOLLGATE_STATUS_OK);
+    CHECK(strcmp(name, "dave, w") == 0 && length == 22);
+    CHECK(tollgate_principal_name(engine, dave, NULL, 0, NULL) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_principal_name(engine, 0x12345, name, sizeof name, NULL) == TOLLGATE_STATUS_STALE);
+    CHECK(tollgate_principal_name(NULL, carol, name, sizeof name, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_list_principals(engine, NULL, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_list_principals(engine, handles, 3, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_list_principals(NULL, handles, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
+    return 0;
+}
+
+/* Ten at once: one source takes them all, and the next still gets some. */
+static int sources(void) {
+    tollgate_engine *engine = NULL;
+    tollgate_config *config = tollgate_config_new();
+    CHECK(tollgate_config_set_default_quota(config, 10.0, 1.0, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_config_free(config);
+    uint32_t gina = 0;
+    CHECK(tollgate_intern(engine, NAME("gina"), 0, &gina) == TOLLGATE_STATUS_OK);
+    for (uint64_t pid = 0; pid < 20; pid++) {
+        tollgate_kind expected = pid < 10 ? TOLLGATE_KIND_ADMITTED : TOLLGATE_KIND_THROTTLED;
+        CHECK(kind(tollgate_track_from(engine, gina, UINT64_MAX, pid, 0)) == expected);
+    }
+    CHECK(kind(tollgate_track_from(engine, gina, 8, 0, 0)) == TOLLGATE_KIND_KNOWN);
+    CHECK(kind(tollgate_track_from(engine, gina, 8, 20, 0)) == TOLLGATE_KIND_ADMITTED);
+
+    tollgate_source listed[3] = {{0, 0}, {0, 0}, {0, 0}};
+    size_t count = 77;
+    CHECK(tollgate_list_sources(engine, gina, 0, NULL, 0, &count) == TOLLGATE_STATUS_OK);
+    CHECK(count == 2);
+    CHECK(tollgate_list_sources(engine, gina, 0, listed, 1, &count) == TOLLGATE_STATUS_OK);
+    CHECK(count == 2 && listed[0].source == UINT64_MAX && listed[1].new_pids == 0);
+    CHECK(tollgate_list_sources(engine, gina, 0, listed, 3, &count) == TOLLGATE_STATUS_OK);
+    CHECK(fabs(listed[0].new_pids - 10) < 1e-6);
+    CHECK(listed[1].source == 8 && fabs(listed[1].new_pids - 1) < 1e-6);
+    CHECK(count == 2 && listed[2].new_pids == 0);
+
+    count = 77;
+    CHECK(tollgate_list_sources(engine, 0x12345, 0, listed, 3, &count) == TOLLGATE_STATUS_STALE);
+    CHECK(tollgate_list_sources(NULL, gina, 0, listed, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_list_sources(engine, gina, 0, NULL, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_list_sources(engine, gina, 0, listed, 3, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(count == 77); /* outputs only on success */
+    CHECK(kind(tollgate_track_from(engine, 0x12345, 1, 2, 0)) == TOLLGATE_KIND_STALE);
+    CHECK(kind(tollgate_track_from(NULL, gina, 1, 2, 0)) == TOLLGATE_KIND_FAULT);
+    tollgate_engine_free(engine);
+    return 0;
+}
+
+static int nulls(tollgate_engine *engine) {
+    uint32_t id = 77;
+    tollgate_stats stats;
+    CHECK(kind(tollgate_track(NULL, 1, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_touch(NULL, 1, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_remember(NULL, 1, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(!tollgate_contains(NULL, 1, 2, 3));
+    CHECK(!tollgate_is_live(NULL, 1));
+    CHECK(tollgate_sweep(NULL, 1) == 0);
+    CHECK(tollgate_intern(NULL, NAME("x"), 0, &id) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_intern(engine, NULL, 3, 0, &id) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_intern(engine, NAME("x"), 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_intern(engine, "\xff", 1, 0, &id) == TOLLGATE_STATUS_NOT_UTF8);
+    CHECK(id == 77); /* outputs only on success */
+    CHECK(tollgate_intern(engine, NULL, 0, 0, &id) == TOLLGATE_STATUS_OK); /* the empty name */
+    CHECK(tollgate_engine_new(NULL, &engine, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_set_quota(NULL, NAME("x"), 1, 1, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_set_unlimited(NULL, NAME("x"), 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_clear_quota(NULL, NAME("x"), 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_set_default_quota(NULL, 1, 1, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_clear_default_quota(NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_stats(NULL, 1, 0, &stats) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_stats(engine, id, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_ignored_sources(engine, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_totals(engine, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_config_set_layers(NULL, 4) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_config_set_default_quota(NULL, 1, 1, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    tollgate_config_free(NULL);
+    tollgate_engine_free(NULL);
+    return 0;
+}
+
+static int key_limits(void) {
+    uint32_t alice;
+    uint64_t limit = 77, wait_ms = 0;
+    tollgate_engine *engine = NULL;
+    tollgate_config *config = tollgate_config_new();
+    CHECK(tollgate_config_set_default_key_limit(config, 2) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_config_free(config);
+    CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, alice, 1, 0)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(kind(tollgate_track(engine, alice, 2, 0)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(kind(tollgate_track(engine, alice, 3, 0)) == TOLLGATE_KIND_THROTTLED);
+    CHECK(tollgate_wait_ms(engine, alice, 0, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms > HOUR / 2);
+
+    CHECK(tollgate_set_key_limit(engine, NAME("alice"), 0, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == 0);
+    CHECK(kind(tollgate_track(engine, alice, 1, 0)) == TOLLGATE_KIND_KNOWN);
+    CHECK(tollgate_set_key_limit(engine, NAME("alice"), TOLLGATE_NO_KEY_LIMIT, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == UINT64_MAX);
+    CHECK(kind(tollgate_track(engine, alice, 3, 0)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_clear_key_limit(engine, NAME("alice"), 0) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, alice, 4, 0)) == TOLLGATE_KIND_THROTTLED);
+    CHECK(tollgate_set_default_key_limit(engine, 4, 0) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, alice, 4, 0)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == 4);
+
+    CHECK(tollgate_refusal(engine, alice, NULL, 5, 0) == TOLLGATE_REASON_KEY_LIMIT);
+    CHECK(tollgate_refusal(engine, alice, &limit, 5, 0) == TOLLGATE_REASON_KEY_LIMIT);
+    CHECK(tollgate_refusal(NULL, alice, NULL, 5, 0) == TOLLGATE_REASON_NONE && !tollgate_forget(NULL, alice, 4, 0));
+    CHECK(tollgate_forget(engine, alice, 4, 0) && !tollgate_forget(engine, alice, 4, 0));
+    CHECK(tollgate_refusal(engine, alice, NULL, 5, 0) == TOLLGATE_REASON_NONE);
+    CHECK(tollgate_read_refused_for_memory(engine, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == 0);
+
+    CHECK(tollgate_set_key_limit(engine, NAME("\xff"), 1, 0) == TOLLGATE_STATUS_NOT_UTF8);
+    CHECK(tollgate_set_key_limit(NULL, NAME("alice"), 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_clear_key_limit(engine, NULL, 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_set_default_key_limit(NULL, 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_key_limit(engine, alice, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_sweep(engine, 3 * HOUR) == 1);
+    CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_STALE && limit == 4);
+    tollgate_engine_free(engine);
+    return 0;
+}
+
+static int keys_of_bytes(void) {
+    size_t length = 0;
+    tollgate_engine *engine = twin(true, 1.0);
+    tollgate_engine *stranger = NULL, *again = NULL;
+    tollgate_config *config = tollgate_config_new();
+    const uint64_t key = tollgate_key_of(engine, NAME("a\0\xff"));
+    CHECK(key != tollgate_key_of(engine, NAME("a\0\xfe")));
+    CHECK(tollgate_key_of(engine, NULL, 0) == tollgate_key_of(engine, NAME("")));
+    CHECK(tollgate_key_of(engine, NULL, 1) == 0 && tollgate_key_of(NULL, NAME("a")) == 0);
+    CHECK(tollgate_key_of(engine, "a", (size_t)-1) == 0);
+    CHECK(tollgate_engine_new(config, &stranger, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(key != tollgate_key_of(stranger, NAME("a\0\xff")));
+    tollgate_snapshot *snapshot = tollgate_snapshot_new(engine, 0);
+    const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
+    CHECK(tollgate_engine_restore(config, bytes, length, 0, &again, NULL, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(key == tollgate_key_of(again, NAME("a\0\xff")));
+    tollgate_snapshot_free(snapshot);
+    tollgate_config_free(config);
+    tollgate_engine_free(again);
+    tollgate_engine_free(stranger);
+    tollgate_engine_free(engine);
+    return 0;
+}
+
+/* Ten keys an hour: after the burst, one comes every six minutes. */
+static int waits(void) {
+    uint32_t alice;
+    uint64_t wait_ms = 77;
+    tollgate_engine *engine = twin(true, 10.0);
+    CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_wait_ms(engine, alice, 9, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == 0);
+    CHECK(tollgate_wait_ms(engine, alice, 11, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == HOUR / 5);
+    for (uint64_t key = 0; key < 10; key++) {
+        CHECK(kind(tollgate_track_from(engine, alice, 7, key, 0)) == TOLLGATE_KIND_ADMITTED);
+    }
+    CHECK(tollgate_wait_ms_from(engine, alice, 8, 0, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == 0);
+    CHECK(tollgate_wait_ms_from(engine, alice, 7, 0, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms > 0);
+    CHECK(kind(tollgate_track_from(engine, alice, 7, 10, wait_ms / 2)) == TOLLGATE_KIND_THROTTLED);
+    CHECK(kind(tollgate_track_from(engine, alice, 7, 10, wait_ms)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_wait_ms(NULL, alice, 0, 0, &wait_ms) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_wait_ms_from(engine, alice, 7, 0, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_sweep(engine, 3 * HOUR) == 1);
+    CHECK(tollgate_wait_ms(engine, alice, 0, 3 * HOUR, &wait_ms) == TOLLGATE_STATUS_STALE);
+    tollgate_engine_free(engine);
+    return 0;
+}
+
+static int a_full_engine(void) {
+    const tollgate_status full = TOLLGATE_STATUS_FULL;
+    char error[160] = "";
+    uint32_t alice = 0;
+    uint64_t key = 0, refused = 0;
+    tollgate_engine *engine = NULL;
+    tollgate_config *config = tollgate_config_new();
+    CHECK(tollgate_config_set_max_principals(config, 1) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_config_set_max_memory_bytes(config, 1 << 20) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_config_free(config);
+    /* This name takes nearly half of the memory, so that fewer keys fill the rest. */
+    static char name[500000];
+    memset(name, 'x', sizeof name);
+    CHECK(tollgate_set_default_key_limit(engine, 100000, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_set_unlimited(engine, name, sizeof name, 0) == TOLLGATE_STATUS_OK);
+
+    CHECK(tollgate_set_quota(engine, NAME("bob"), 1, 1, 0, error, sizeof error) == full && error[0] != 0);
+    CHECK(tollgate_set_unlimited(engine, NAME("bob"), 0) == full);
+    CHECK(tollgate_set_key_limit(engine, NAME("bob"), 1, 0) == full);
+    while (kind(tollgate_track(engine, alice, key, 0)) == TOLLGATE_KIND_ADMITTED) {
+        key++;
+    }
+    CHECK(tollgate_refusal(engine, alice, NULL, key, 0) == TOLLGATE_REASON_MEMORY);
+    CHECK(tollgate_read_refused_for_memory(engine, &refused) == TOLLGATE_STATUS_OK && refused == 1);
+    tollgate_engine_free(engine);
+    return 0;
+}
+
+int test_decisions(void) {
+    tollgate_engine *engine = NULL, *other = NULL;
+    tollgate_config *config = tollgate_config_new();
+    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &other, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_config_free(config);
+    int failed = principals(other) || decisions(engine) || sources() || nulls(engine) || key_limits() ||
+                 keys_of_bytes() || waits() || a_full_engine();
+    tollgate_engine_free(engine);
+    tollgate_engine_free(other);
+    return failed;
+}
