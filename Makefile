@@ -42,7 +42,7 @@ ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust tes
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 # Parts that no level names, for help-all.
-SINGLE_PARTS := test-c soak coverage-rust coverage-java bench-java rates dispatch
+SINGLE_PARTS := test-c soak bench-java rates dispatch
 
 # All targets are commands, except the files that are built. Before make 4.4, $(shell) runs in the
 # user's locale.
@@ -82,8 +82,8 @@ test-all: ## All tests, for a release: takes hours, and resumes
 test-compat: build lib broker-jars ## What worked with an older release still works
 	tests/compat/run
 
-coverage: ## The lines that no test reaches: target/coverage
-	@$(MAKE) --no-print-directory -k -j1 coverage-rust coverage-java
+coverage: engine-jni broker-jars ## The lines that no test reaches: target/coverage
+	@scripts/coverage-rust; rust=$$?; scripts/coverage-java && exit $$rust
 
 demo: tools java ## A flood on a stock and a guarded broker; QUICK=1 is short
 	scripts/demo
@@ -249,8 +249,7 @@ broker-jars:
 # Kafka 3.9 is the last version that has ZooKeeper and that runs on Java 11. These classes always
 # start it, also if KAFKA names another version.
 NEED_OLD_KAFKA := MigrationIT UnguardedIT
-old-broker-jars:
-	scripts/broker-jars 3.9.2
+OLD_BROKER_JARS := scripts/broker-jars 3.9.2
 
 # The files of examples/deploy, and the agent's image.
 test-deploy:
@@ -268,39 +267,27 @@ test-pods:
 
 # The unit tests, and those with real brokers that are neither @Ci nor @Release. TEST=NAME runs a
 # single class. Those with real brokers end in IT, and some need the tools of CI.
-test-java: $(if $(filter $(NEED_OLD_KAFKA),$(TEST)),old-broker-jars)
 test-java: engine-jni broker-jars $(if $(filter %IT,$(TEST)),cli)
 ifdef TEST
 	@scripts/sources '$(TEST).java' | grep -q . || { echo 'There is no class $(TEST).' >&2; exit 1; }
+	$(if $(filter $(NEED_OLD_KAFKA),$(TEST)),$(OLD_BROKER_JARS))
 	scripts/maven verify $(ANY_TESTS) $(if $(filter %IT,$(TEST)),-Dtest=none -Dit.long=true -Dit.tools=true -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none)
 else
 	scripts/maven verify
 endif
 
-# For the next two targets, TAGS is an expression of the JUnit tags ci, release and tools. `slow` and
-# `long` are old names of the first two. WITHOUT="DelayIT CrashIT" leaves out these classes.
-LEVELS := $(subst slow,ci,$(subst long,release,$(TAGS)))
-LEAVE_OUT := $(if $(WITHOUT),-Dfailsafe.failIfNoSpecifiedTests=false '-Dit.test=$(WITHOUT:%=!%$(comma)) *IT')
-
 # The tests with @Ci, on the oldest and the newest Kafka.
 test-java-rest: engine-jni cli broker-jars
-	$(IT) -Dit.tools=true '-Dit.tags=$(or $(LEVELS),ci & !release)' $(LEAVE_OUT)
+	$(IT) -Dit.tools=true '-Dit.tags=ci & !release'
 
 # All levels, at full size and on all Kafka versions, which it names in docs/measurements.md.
 # KAFKA=generations leaves out some of them, and KAFKA=3.9.2 all others.
-test-java-all: engine-jni cli reports broker-jars old-broker-jars
+test-java-all: engine-jni cli reports broker-jars
+	$(OLD_BROKER_JARS)
 	scripts/broker-jars $(or $(KAFKA),all)
 	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true -Dit.timeout.s=14400 \
-		'-Dit.tags=$(or $(LEVELS),any() | none())' $(LEAVE_OUT)
+		'-Dit.tags=any() | none()'
 	$(if $(KAFKA),,target/release/tollgate-reports part docs/measurements.md 'make test-java-all' < java/it/target/versions.md)
-
-# What the engine's Rust tests reach, in target/coverage/rust. Takes about five minutes.
-coverage-rust:
-	@scripts/coverage-rust
-
-# What the tests of test-java and LivesIT reach, in target/coverage/java. Takes about ten minutes.
-coverage-java: engine-jni broker-jars
-	scripts/coverage-java
 
 # These classes make the calls that differ between Kafka's versions. The other targets run them on
 # the two ends, and this one on the generations between them. kafka-versions.txt says which of those
