@@ -44,6 +44,16 @@ ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost t
 # Parts that no level names, for help-all.
 SINGLE_PARTS := test-c soak bench-java rates dispatch
 
+# The parts that `make check AREA=NAME` runs, in the same three lanes.
+AREAS := engine library agent heap clients release bench
+AREA_engine = $(call parts,lint test-rust test-loom test-search,test-compat)
+AREA_library = $(call parts,lint test-rust test-c-all,test-java test-library test-compat)
+AREA_agent = $(call parts,lint test-rust,test-java test-java-rest test-generations test-compat test-demo)
+AREA_heap = $(call parts,lint,test-java test-java-rest test-cluster-ci test-schedules test-compat,test-policy test-weeks test-lives)
+AREA_clients = $(call parts,lint,,test-clients test-frameworks)
+AREA_release = $(call parts,lint lint-scripts,test-compat,test-deploy test-release test-platforms)
+AREA_bench = QUICK=1 $(call parts,lint lint-benches,test-demo,bench)
+
 # All targets are commands, except the files that are built. Before make 4.4, $(shell) runs in the
 # user's locale.
 .PHONY: $(shell LC_ALL=C sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
@@ -64,8 +74,8 @@ help-all:
 test-engine: ## The engine's rules after an edit in src, in under three minutes
 	$(CARGO) test --locked --profile edit -p tollgate --lib --test engine
 
-check: ## Format, lints and cargo test, in about ten minutes
-	@$(call parts,,lint test-rust)
+check: ## Format, lints and cargo test, in about ten minutes; AREA=heap checks an area of CONTRIBUTING.md
+	@$(if $(AREA),$(or $(AREA_$(AREA)),$(error AREA must be one of: $(AREAS))),$(call parts,,lint test-rust))
 
 test: ## The library, the tool, and the agent on real brokers, in 10 to 20 minutes
 	@scripts/check-tools
