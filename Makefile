@@ -28,8 +28,11 @@ PORTABLE_JAR := dist/tollgate-kafka-agent.jar
 comma := ,
 JAVA := $(if $(JAVA_HOME),$(JAVA_HOME)/bin/)java
 ANY_TESTS := -Dsurefire.failIfNoSpecifiedTests=false -Dfailsafe.failIfNoSpecifiedTests=false
+# These fail if a name, a tag or a pattern selects no test.
+CARGO_TEST := scripts/must-select $(CARGO) test --locked --workspace
+MAVEN_TEST := scripts/must-select scripts/maven
 # Runs classes of java/it or java/measure, with the modules that they need.
-IT := scripts/maven verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
+IT := $(MAVEN_TEST) verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 
 # The parts of the three levels: `make test`, `make test-ci` and `make test-all`. Each is a target
 # below. COMPUTES are parts that keep the processors busy. WAITS mostly wait for brokers, so they run
@@ -219,7 +222,7 @@ test-rust:
 
 # The tests with #[ignore] whose names begin with long_. The other ignored tests take longer still.
 test-rust-long:
-	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni --tests -- --ignored long_
+	$(CARGO_TEST) --exclude tollgate-loom-tests --features jni --tests -- --ignored long_
 
 test-loom:
 	loom-tests/run 1
@@ -245,7 +248,7 @@ test-library: java lib
 
 test-c-all: lib
 	tests/c/run all
-	$(CARGO) test --locked --workspace --features jni --test external -- --ignored
+	$(CARGO_TEST) --features jni --test external -- --ignored
 
 test-valgrind: lib
 	tests/c/run valgrind
@@ -281,9 +284,9 @@ test-java: engine-jni broker-jars $(if $(filter %IT,$(TEST)),cli)
 ifdef TEST
 	@scripts/sources '$(TEST).java' | grep -q . || { echo 'There is no class $(TEST).' >&2; exit 1; }
 	$(if $(filter $(NEED_OLD_KAFKA),$(TEST)),$(OLD_BROKER_JARS))
-	scripts/maven verify $(ANY_TESTS) $(if $(filter %IT,$(TEST)),-Dtest=none -Dit.long=true -Dit.tools=true -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none)
+	$(MAVEN_TEST) verify $(ANY_TESTS) $(if $(filter %IT,$(TEST)),-Dtest=none -Dit.long=true -Dit.tools=true -Dit.test=$(TEST),-Dtest=$(TEST) -Dit.test=none)
 else
-	scripts/maven verify
+	$(MAVEN_TEST) verify
 endif
 
 # The tests with @Ci, on the oldest and the newest Kafka.
@@ -295,7 +298,7 @@ test-java-rest: engine-jni cli broker-jars
 test-java-all: engine-jni cli reports broker-jars
 	$(OLD_BROKER_JARS)
 	scripts/broker-jars $(or $(KAFKA),all)
-	scripts/maven verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true -Dit.timeout.s=14400 \
+	$(MAVEN_TEST) verify -Dkafka.versions=$(or $(KAFKA),all) -Dit.tools=true -Dit.long=true -Dit.timeout.s=14400 \
 		'-Dit.tags=any() | none()'
 	$(if $(KAFKA),,target/release/tollgate-reports part docs/measurements.md 'make test-java-all' < java/it/target/versions.md)
 
@@ -322,7 +325,7 @@ test-lives: engine-jni
 # Simulated floods from 300 fresh seeds, in about two minutes. SEEDS=n sets another number, and
 # SEED=n names the first.
 test-policy: engine-jni
-	scripts/maven test -am -pl kafka $(ANY_TESTS) -Dtest=RandomFloodsTest -Dunit.jvm=-XX:+UseSerialGC \
+	$(MAVEN_TEST) test -am -pl kafka $(ANY_TESTS) -Dtest=RandomFloodsTest -Dunit.jvm=-XX:+UseSerialGC \
 		-Dunit.timeout.s=0 -Dfloods.seed=$(or $(SEED),$$(date +%s)00000) -Dfloods.seeds=$(or $(SEEDS),300)
 	@grep -h ' excuses ' java/kafka/target/surefire-reports/*.RandomFloodsTest-output.txt
 
@@ -336,7 +339,7 @@ test-planted-faults: engine-jni
 
 # The alerts in simulated weeks from 1,000 fresh seeds, in about a minute. SEEDS and SEED as above.
 test-weeks: engine-jni
-	scripts/maven test -am -pl kafka $(ANY_TESTS) -Dtest=RandomWeeksTest -Dunit.jvm=-XX:+UseSerialGC \
+	$(MAVEN_TEST) test -am -pl kafka $(ANY_TESTS) -Dtest=RandomWeeksTest -Dunit.jvm=-XX:+UseSerialGC \
 		-Dunit.timeout.s=0 -Dweeks.seed=$(or $(SEED),$$(date +%s)00000) -Dweeks.seeds=$(or $(SEEDS),1000)
 
 # A clone in another folder must give the same bytes. It gets uncommitted changes, too.
@@ -384,12 +387,12 @@ test-flood: engine-jni
 # The slowest tests, such as floods of up to three simulated days and a million principals. Takes
 # half an hour.
 slow: soak
-	$(CARGO) test --locked --workspace --test engine -- --ignored --nocapture rules:: false_positives:: flood::
+	$(CARGO_TEST) --test engine -- --ignored --nocapture rules:: false_positives:: flood::
 
 # Compares the engine under eight threads with an exact model, for a minute. SECONDS=600 runs for
 # longer, and SEED=n repeats a run.
 soak:
-	$(CARGO) test --locked --workspace --test engine -- --ignored --nocapture soak::
+	$(CARGO_TEST) --test engine -- --ignored --nocapture soak::
 
 # Gives random bytes to the C ABI, to restore, and to the readers of a broker's files. Each runs for
 # 60 seconds, or for SECONDS.
@@ -400,7 +403,7 @@ fuzz:
 
 header: ## include/tollgate.h, THIRD-PARTY.txt, and the texts of the statistics
 	scripts/generate
-	TOLLGATE_BLESS=1 $(CARGO) test --locked --workspace --test external -- header:: third_party::
+	TOLLGATE_BLESS=1 $(CARGO_TEST) --test external -- header:: third_party::
 
 # One after the other even with -j: at the same time, they would slow each other down. A neighbour
 # can slow the machine for minutes, so each benchmark runs in each of several rounds.
@@ -450,8 +453,8 @@ test-kafka-suite: engine-jni reports ## docs/measurements.md: Kafka's own tests 
 
 # The tests behind docs/rates.md.
 rates: engine-jni
-	$(CARGO) test --locked --workspace --features jni --test engine -- rates:: vectors::
-	scripts/maven verify -pl engine -Dtest=KafkaRateTest,KafkaTokenBucketTest
+	$(CARGO_TEST) --features jni --test engine -- rates:: vectors::
+	$(MAVEN_TEST) verify -pl engine -Dtest=KafkaRateTest,KafkaTokenBucketTest -Dit.test=none
 
 dispatch:
-	$(CARGO) test --locked --workspace --features jni --test engine vectors::
+	$(CARGO_TEST) --features jni --test engine -- vectors::
