@@ -129,7 +129,7 @@
                   <artifactId>kafka-storage</artifactId>
                   <version>${kafka.version}</version>
                   <classifier>test-fixtures</classifier>
-                  <outputDirectory>${project.build.directory}/remote-storage-4.4</outputDirectory>
+                  <outputDirectory>${project.build.directory}/remote-storage-newest</outputDirectory>
                 </artifactItem>
                 <artifactItem>
                   <groupId>org.apache.kafka</groupId>

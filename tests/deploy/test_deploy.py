@@ -101,6 +101,7 @@ class Deploy(unittest.TestCase):
 
     def start_as_in_docker(self, version: str, environment: dict[str, str]) -> str:
         """Runs what the script `launch` in the image apache/kafka runs. Returns the log of the broker's startup."""
+        subprocess.run([ROOT / "scripts/broker-jars", version], check=True)
         jars = ROOT / "java/it/target" / f"broker-{version}"
         java = [JAVA, "-Xmx256m", "-Dlog4j2.level=INFO", *environment["KAFKA_OPTS"].split(), "-cp", f"{jars}/*"]
         folders = [self.work / name for name in ("defaults", "mounted", "final")]

@@ -12,7 +12,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent.parent
 OUT = ROOT / "target/platforms"
 VERSIONS = (ROOT / "java/it/src/main/resources/kafka-versions.txt").read_text().splitlines()
-NEWEST = next(line.split()[0] for line in VERSIONS if line[:1].isdigit())
+NEWEST = next(line.split()[0] for line in VERSIONS if line[:1].isdigit() and line.endswith(" main"))
 JARS = ROOT / f"java/it/target/broker-{NEWEST}"
 # This machine's own JVM runs the programs around the broker.
 JAVA = [str(Path(os.environ["JAVA_HOME"], "bin/java")) if os.environ.get("JAVA_HOME") else "java",

@@ -2,11 +2,7 @@ package io.tollgate.it.agent;
 
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.Jdks;
-import java.io.BufferedReader;
-import java.io.IOException;
-import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
+import io.tollgate.it.broker.VersionTable;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -82,19 +78,10 @@ public record KafkaVersion(String version, String generation, boolean zooKeeper,
     }
 
     private static Stream<KafkaVersion> rows() {
-        try (BufferedReader table = new BufferedReader(new InputStreamReader(
-                KafkaVersion.class.getResourceAsStream("/kafka-versions.txt"), StandardCharsets.UTF_8))) {
-            List<String> lines = table.lines().toList();
-            return lines.stream()
-                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
-                    .map(KafkaVersion::parse);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return VersionTable.rows().stream().map(KafkaVersion::parse);
     }
 
-    private static KafkaVersion parse(String line) {
-        String[] columns = line.strip().split(" +");
+    private static KafkaVersion parse(String[] columns) {
         int jdk = columns[3].equals("own") ? Jdks.OWN : Integer.parseInt(columns[3]);
         return new KafkaVersion(columns[0], columns[1], columns[2].equals("zookeeper"), jdk, columns[4]);
     }

@@ -10,7 +10,8 @@ import org.apache.kafka.common.Uuid;
 
 /** Settings of a {@link BrokerProcess}. */
 public final class BrokerBuilder {
-    public static final String NEWEST = "4.4.0";
+    /** The default version: the newest one with the level main in kafka-versions.txt. */
+    public static final String NEWEST = VersionTable.newest();
 
     final String name;
     String version = NEWEST;

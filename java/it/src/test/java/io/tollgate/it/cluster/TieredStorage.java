@@ -54,7 +54,8 @@ class TieredStorage {
     private static final String TOPIC = "tiered";
     private static final TopicPartition PARTITION = new TopicPartition(TOPIC, 0);
     private static final String MINOR = BrokerCluster.VERSION.substring(0, BrokerCluster.VERSION.lastIndexOf('.'));
-    private static final Path PLUGIN = BuildTree.itTarget().resolve("remote-storage-" + MINOR);
+    private static final String PLUGIN_VERSION = BrokerBuilder.NEWEST.startsWith(MINOR + ".") ? "newest" : MINOR;
+    private static final Path PLUGIN = BuildTree.itTarget().resolve("remote-storage-" + PLUGIN_VERSION);
 
     private static final int HEAP_MB = 128;
     /** The most that Kafka's snapshots hold of packed logs, whatever the share. */

@@ -1,0 +1,36 @@
+package io.tollgate.it.broker;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+
+/** Reads kafka-versions.txt, which lists the brokers that tests run. */
+public final class VersionTable {
+    private static final int VERSION = 0;
+    private static final int LEVEL = 4;
+
+    private VersionTable() {}
+
+    /** The columns of each row, from the newest version to the oldest. */
+    public static List<String[]> rows() {
+        try (InputStream table = VersionTable.class.getResourceAsStream("/kafka-versions.txt")) {
+            return new String(table.readAllBytes(), StandardCharsets.UTF_8)
+                    .lines()
+                    .filter(line -> !line.isBlank() && !line.startsWith("#"))
+                    .map(line -> line.strip().split(" +"))
+                    .toList();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    static String newest() {
+        return rows().stream()
+                .filter(row -> row[LEVEL].equals("main"))
+                .map(row -> row[VERSION])
+                .findFirst()
+                .orElseThrow();
+    }
+}
