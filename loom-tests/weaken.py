@@ -258,6 +258,8 @@ def main() -> None:
         shutil.copytree(ROOT / folder, COPY / folder, copy_function=shutil.copy)
     for file in ["Cargo.toml", "Cargo.lock"]:
         shutil.copy(ROOT / file, COPY)
+    if unknown := [word for word in sys.argv[1:] if not any(word in row[0] for row in ROWS)]:
+        sys.exit(f"no row is selected by {unknown}")
     caught: list[bool] = []
     for what, file, pattern, replacement, models in ROWS:
         if not any(word in what for word in arguments.words or [""]):
