@@ -197,7 +197,7 @@ lint:
 	scripts/check-links
 	scripts/generate --check
 	python3 loom-tests/weaken.py --check
-	scripts/plant-faults --check
+	tests/schedules/plant-faults --check
 
 # These need libraries or tools that `make test` does not.
 lint-benches:
@@ -331,11 +331,11 @@ test-policy: engine-jni
 
 # The agent's races, under a scheduler that draws the order of their threads.
 test-schedules: engine-jni
-	scripts/check-schedules
+	tests/schedules/run
 
 # Plants faults in the agent, and expects those races to fail.
 test-planted-faults: engine-jni
-	scripts/plant-faults
+	tests/schedules/plant-faults
 
 # The alerts in simulated weeks from 1,000 fresh seeds, in about a minute. SEEDS and SEED as above.
 test-weeks: engine-jni
