@@ -31,8 +31,8 @@ record Histogram(Map<String, Long> bytes) {
         grown.compute("[B", (type, more) -> (long) Math.IEEEremainder(more, RAFT_BUFFER_BYTES));
         // Collectors fill their gaps with these.
         grown.keySet().removeIf(type -> type.contains("Filler"));
-        // The agent's tickets for the latest producers have a limit of their own.
-        grown.keySet().removeIf(type -> type.contains("Ticket"));
+        // The agent's table of the latest producers' owners has a limit of their own.
+        grown.keySet().removeIf(type -> type.contains("ProducerOwners"));
         return new Histogram(grown);
     }
 
