@@ -100,7 +100,7 @@ class RandomFloodsTest {
     void most_floods_have_a_budget_in_which_a_job_must_keep_committing() {
         long count = LongStream.rangeClosed(1, 50)
                 .mapToObj(seed -> Scenario.draw(Simulation.randomOf(seed)))
-                .filter(scenario -> scenario.isLittle(FloodRun.COMMITTER_BYTES, scenario.budgetBytes()))
+                .filter(scenario -> scenario.isLittle(LightClients.COMMITTER_BYTES, scenario.budgetBytes()))
                 .count();
         assertTrue(count > 25, count + " of 50");
     }
