@@ -63,6 +63,12 @@ final class Broker {
         setClock(nowMs);
     }
 
+    /** Counts an event of this kind, and adds it to the story. */
+    void tell(String kind, Object details) {
+        twins.saw(kind, 1);
+        story.add(kind + " " + details);
+    }
+
     long nowMs() {
         return nowMs;
     }
