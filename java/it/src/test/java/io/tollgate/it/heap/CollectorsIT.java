@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CollectorsIT {
     private static final int NEARLY_FULL_PERCENT = 88;
     private static final long FIRST_ID = 100_000;
-    private static final int MOST_READINGS = 20;
+    private static final int MAX_READINGS = 20;
 
     @ParameterizedTest
     @ValueSource(strings = {"G1", "Z", "Shenandoah", "Parallel", "Serial"})
@@ -33,7 +33,7 @@ class CollectorsIT {
                         .jvmArgument("-XX:-UseG1GC")
                         .jvmArgument("-XX:+Use" + collector + "GC")
                         .jvmArgument(Ballast.option(directory))
-                        // Room for about 10,000 packed entries.
+                        // A budget for about 10,000 packed entries.
                         .property(Heap.SHARE, "0.0001")
                         .property(Guarded.MAX_THROTTLE, "100")
                         .start();
@@ -64,7 +64,7 @@ class CollectorsIT {
     private static void keepFullUntilRefused(Heap heap, Path ballast, BatchSender flood, long firstId)
             throws Exception {
         for (int reading = 0; heap.get("HeapRefusals") == 0; reading++) {
-            assertTrue(reading < MOST_READINGS, "the flood is not refused");
+            assertTrue(reading < MAX_READINGS, "the flood is not refused");
             Ballast.fill(ballast, NEARLY_FULL_PERCENT + reading % 3);
             Thread.sleep(1_000);
             // The first may get a turn.

@@ -30,7 +30,7 @@ class FullDiskIT {
      * The agent leaves 1 MB free. Kafka's indexes and checkpoints use a part of that, and so does
      * the one block that each snapshot needs.
      */
-    private static final long LEAST_FREE_BYTES = 256 << 10;
+    private static final long MIN_FREE_BYTES = 256 << 10;
 
     private static BrokerBuilder builder;
     private static BrokerProcess broker;
@@ -69,14 +69,14 @@ class FullDiskIT {
     }
 
     @Test
-    void with_less_room_than_a_stock_broker_needs_nothing_is_lost() throws Exception {
+    void nothing_is_lost_with_fewer_free_bytes_than_a_stock_broker_needs() throws Exception {
         recoverWithFreeMb(18);
         assertEquals(List.of(), heap.lines("Tollgate cannot"));
         assertEquals(LOGS * PRODUCERS, broker.producerIdCount());
     }
 
     @Test
-    void without_room_for_the_packed_files_only_their_entries_are_lost() throws Exception {
+    void only_the_entries_of_the_packed_files_are_lost_if_those_do_not_fit() throws Exception {
         recoverWithFreeMb(2);
         heap.assertLine("Tollgate cannot write", "must stay free for Kafka");
         heap.assertLine("Tollgate has lost packed producers", "WARN");
@@ -90,7 +90,7 @@ class FullDiskIT {
         assertFalse(broker.log().contains("No space left"));
         assertEquals(0, heap.get("Faults"));
         long free = freeBytes();
-        assertTrue(free >= LEAST_FREE_BYTES, "only " + free + " bytes are left for Kafka");
+        assertTrue(free >= MIN_FREE_BYTES, "only " + free + " bytes are left for Kafka");
     }
 
     /** The disk is mounted in the broker's own namespace, so the path goes through /proc. */

@@ -25,7 +25,7 @@ class FullHeapIT {
     private static final String LINE = "Tollgate cannot free this heap: ";
     private static final String GROUPS = "kafka.coordinator.group:type=GroupMetadataManager,name=NumGroups";
     private static final int COUNT = 37;
-    private static final int MOST_READINGS = 30;
+    private static final int MAX_READINGS = 30;
 
     @ParameterizedTest
     @MethodSource("io.tollgate.it.agent.KafkaVersion#ends")
@@ -50,7 +50,7 @@ class FullHeapIT {
 
             int afterLine = 0;
             for (int reading = 0; afterLine < 4; reading++) {
-                assertTrue(reading < MOST_READINGS, "the log says nothing");
+                assertTrue(reading < MAX_READINGS, "the log says nothing");
                 Ballast.fill(directory, 88 + reading % 3);
                 Thread.sleep(600);
                 afterLine += heap.lines(LINE).size();

@@ -35,7 +35,7 @@ record Heap(BrokerProcess broker) {
     /** In budgets, unless the share is large. */
     static final double LAST_RESORT = 2.5;
     /** A byte each for the ID, the flags, the offset and the time. Floods take a little more. */
-    private static final int LEAST_PACKED_BYTES = 4;
+    private static final int MIN_PACKED_BYTES = 4;
 
     static final String FLOODED = "flooded";
     static final int PARTITIONS = 20;
@@ -51,14 +51,14 @@ record Heap(BrokerProcess broker) {
         new QuotaAdmin(broker).alter(Collections.singletonMap(kind, name), key, value);
     }
 
-    /** The unpacked entries that fit into so many budgets. */
+    /** The unpacked entries that fit into this number of budgets. */
     int entriesIn(double budgets) throws Exception {
         return (int) (budgets * get("HeapBudgetBytes") / ENTRY_BYTES);
     }
 
-    /** So many entries take at least these budgets when they are packed. */
+    /** Returns a number of entries that take at least these budgets when they are packed. */
     int entriesToFill(double budgets) throws Exception {
-        return (int) (budgets * get("HeapBudgetBytes") / LEAST_PACKED_BYTES);
+        return (int) (budgets * get("HeapBudgetBytes") / MIN_PACKED_BYTES);
     }
 
     /** The budgets that the packed entries take. */
@@ -66,8 +66,8 @@ record Heap(BrokerProcess broker) {
         return (double) get("PackedBytes") / get("HeapBudgetBytes");
     }
 
-    /** Waits until the packed entries take no more than so many budgets, and not much less. */
-    void assertCutTo(double budgets) throws Exception {
+    /** Waits until the packed entries take no more than these budgets, and not much less. */
+    void assertEvictedTo(double budgets) throws Exception {
         awaitPacking();
         Eventually.assertAtMost(budgets, this::packedBudgets);
         assertTrue(packedBudgets() > 0.8 * budgets, "kept " + packedBudgets() + " budgets of " + budgets);
@@ -154,7 +154,7 @@ record Heap(BrokerProcess broker) {
         }
     }
 
-    /** Starts the broker, and waits until it serves so many partitions of the flooded topic. */
+    /** Starts the broker, and waits until it serves these partitions of the flooded topic. */
     void startAgain(int partitions) throws Exception {
         broker.start();
         try (Admin admin = broker.admin()) {
@@ -172,7 +172,7 @@ record Heap(BrokerProcess broker) {
     }
 
     /**
-     * Starts producers in all partitions of the flooded topic until the packed entries take so many
+     * Starts producers in all partitions of the flooded topic until the packed entries take these
      * budgets. All must pass.
      *
      * @return the next ID
@@ -207,10 +207,10 @@ record Heap(BrokerProcess broker) {
         return fail("none of " + most + " producers was refused");
     }
 
-    /** After a start with too much on disk, the last resort has taken no more than it had to. */
-    void assertCutToLastResort() throws Exception {
-        assertCutTo(LAST_RESORT);
-        // The step is reported when the cut is over.
+    /** After a startup with too much on disk, the last resort has evicted no more than needed. */
+    void assertEvictedToLastResort() throws Exception {
+        assertEvictedTo(LAST_RESORT);
+        // The step is reported when the eviction is over.
         Eventually.assertEquals(3L, () -> get("HeapStep"));
         assertTrue(get("ForgottenEarly") > 0);
     }

@@ -33,13 +33,13 @@ class HeapFloodsIT {
         return Guarded.broker(name).heapMb(HEAP_MB);
     }
 
-    /** One test, because the healthy state is most of the way to the dangerous one. */
+    /** One test, because the healthy state is most of the way to the refusal threshold. */
     @Test
-    void many_users_within_their_quotas_pass_while_the_heap_is_healthy_and_are_refused_in_danger() throws Exception {
+    void many_users_within_their_quotas_pass_while_the_heap_is_healthy_and_are_refused_at_its_limit() throws Exception {
         List<String> users = IntStream.range(0, USERS).mapToObj(n -> "user" + n).toList();
         List<BatchSender> floods = new ArrayList<>();
         try (BrokerProcess broker = broker("heap-users")
-                        // Room for about 75,000 packed entries.
+                        // A budget for about 75,000 packed entries.
                         .property(Heap.SHARE, "0.003")
                         .property(Guarded.RATE, Integer.toString(QUOTA))
                         .users(Stream.concat(users.stream(), Stream.of("neighbour"))

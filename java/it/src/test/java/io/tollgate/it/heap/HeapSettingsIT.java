@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 @Ci
 class HeapSettingsIT {
     private static final long HEAP_BYTES = 128 << 20;
-    /** Room for 150 entries, or about 12,000 packed ones. */
+    /** A budget for 150 entries, or about 12,000 packed ones. */
     private static final double SHARE = 0.0005;
 
     private static final int WINDOW_S = 2;
@@ -90,7 +90,7 @@ class HeapSettingsIT {
         } finally {
             Guarded.setMode(broker, "enforce");
         }
-        heap.assertCutToLastResort();
+        heap.assertEvictedToLastResort();
         heap.assertLine("Tollgate forgets active producers: ", "topic flooded");
         try (BatchSender flood = heap.connect(2)) {
             heap.floodUntilRefused(flood, 110_000);
@@ -136,11 +136,11 @@ class HeapSettingsIT {
         assertEquals(forgotten, heap.get("Forgotten"));
 
         heap.set(Heap.MIN_IDLE, 1_000);
-        heap.assertCutTo(1);
+        heap.assertEvictedTo(1);
 
         heap.set(Heap.SHARE, null);
         assertEquals((long) (SHARE * HEAP_BYTES), heap.get("HeapBudgetBytes"));
-        heap.assertCutTo(1);
+        heap.assertEvictedTo(1);
         heap.set(Heap.MIN_IDLE, null);
     }
 

@@ -72,7 +72,7 @@ class HeapStartIT {
         } finally {
             Guarded.append(broker, Heap.SHARE, "0.25");
         }
-        heap.assertCutToLastResort();
+        heap.assertEvictedToLastResort();
         assertKnown(producers, producers - broker.producerIdCount() / 2);
     }
 
@@ -122,7 +122,7 @@ class HeapStartIT {
             for (long offset : new long[] {oldest, (oldest + endOffset) / 2, endOffset - 1}) {
                 assertEquals(new Stored(Errors.NONE, offset), client.send(FLOODED, PartitionFiles.idAt(offset), 0));
             }
-            assertEquals(new Stored(Errors.NONE, endOffset), client.send(FLOODED, 1, 0), "a start refuses nobody");
+            assertEquals(new Stored(Errors.NONE, endOffset), client.send(FLOODED, 1, 0), "a startup refuses nobody");
         }
         assertEquals(0, heap.get("Faults"));
     }

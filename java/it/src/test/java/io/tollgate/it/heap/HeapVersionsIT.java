@@ -55,7 +55,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Packing, the three steps and a start, on each Kafka version. The budget has room for 120 entries,
+ * Packing, the three steps and a startup, on each Kafka version. The budget holds 120 entries,
  * or about 10,000 packed ones, and there is no quota. The tests share a broker, so those that need
  * little state come first.
  */
@@ -90,7 +90,7 @@ class HeapVersionsIT {
                 .property(Guarded.MAX_THROTTLE, "100")
                 .property("log.message.timestamp.after.max.ms", Long.toString(2 * DAY_MS))
                 .property("zookeeper.session.timeout.ms", Integer.toString(ZOOKEEPER_SESSION_MS))
-                // A start waits for several heartbeats.
+                // A startup waits for several heartbeats.
                 .property("broker.heartbeat.interval.ms", "300")
                 .start();
         heap = new Heap(broker);
@@ -258,7 +258,7 @@ class HeapVersionsIT {
 
             long added = floodSlowly(client);
 
-            heap.assertCutTo(1);
+            heap.assertEvictedTo(1);
             Eventually.assertEquals(before + added, () -> broker.producerIdCount() + heap.get("Forgotten"));
             assertEquals(0, heap.get("HeapRefusals"));
             assertEquals(0, heap.get("ForgottenEarly"));
@@ -344,7 +344,7 @@ class HeapVersionsIT {
 
     @Test
     @Order(7)
-    void a_start_with_too_much_on_disk_keeps_the_newest_after_a_stop_and_after_a_kill() throws Exception {
+    void a_startup_with_too_much_on_disk_keeps_the_newest_after_a_stop_and_after_a_kill() throws Exception {
         int each = heap.entriesToFill(1.2);
         stopAndEmpty();
         for (int partition = 0; partition < 3; partition++) {
@@ -354,11 +354,11 @@ class HeapVersionsIT {
             }
         }
         heap.startAgain(PARTITIONS);
-        heap.assertCutToLastResort();
+        heap.assertEvictedToLastResort();
         heap.assertLine("Tollgate forgets active producers: ", "topic flooded");
         try (BatchSender client = heap.connect(2)) {
             assertEquals(new Stored(Errors.NONE, each - 1), client.send(FLOODED, PartitionFiles.idAt(each - 1), 0));
-            assertEquals(new Stored(Errors.NONE, each), client.send(FLOODED, 400_000, 0), "a start refuses nobody");
+            assertEquals(new Stored(Errors.NONE, each), client.send(FLOODED, 400_000, 0), "a startup refuses nobody");
         }
         assertEquals(0, heap.get("Faults"));
 
@@ -368,7 +368,7 @@ class HeapVersionsIT {
             Thread.sleep(ZOOKEEPER_SESSION_MS + ZOOKEEPER_TICK_MS);
         }
         heap.startAgain(PARTITIONS);
-        heap.assertCutToLastResort();
+        heap.assertEvictedToLastResort();
         try (BatchSender client = heap.connect(2)) {
             assertEquals(new Stored(Errors.NONE, each), client.send(FLOODED, 400_000, 0));
             assertEquals(new Stored(Errors.NONE, each - 1), client.send(FLOODED, PartitionFiles.idAt(each - 1), 0));
@@ -417,7 +417,7 @@ class HeapVersionsIT {
     @Test
     @Order(9)
     void open_transactions_that_pile_up_are_refused_and_cost_a_neighbour_nothing() throws Exception {
-        // Room for 60 transactions. One is then a small part of the budget, as on a real broker.
+        // A budget for 60 transactions. One is then a small part of it, as on a real broker.
         heap.set(Heap.SHARE, 0.002);
         try (BatchSender flood = heap.connect(6);
                 BatchSender neighbour = heap.connect(7)) {
@@ -441,9 +441,9 @@ class HeapVersionsIT {
     }
 
     /**
-     * Opens transactions in all partitions, each with a new ID. The reserve can run out at any of a
+     * Opens transactions in all partitions, each with a new ID. The headroom can end at any of a
      * transaction's three requests, so the other two may be refused before an ID is. An ID needs
-     * room for just one partition, so narrow transactions then use up what the wide ones have left.
+     * bytes for just one partition, so narrow transactions use up what the wide ones have left.
      *
      * @return how many requests were refused
      */

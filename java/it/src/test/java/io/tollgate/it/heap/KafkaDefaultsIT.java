@@ -145,7 +145,7 @@ class KafkaDefaultsIT {
     @Order(5)
     void without_the_native_library_the_last_resort_still_bounds_the_state() throws Exception {
         heap.set(Heap.SHARE, 0.004);
-        heap.assertCutToLastResort();
+        heap.assertEvictedToLastResort();
     }
 
     private static void assertRetriesAreRecognised() throws Exception {

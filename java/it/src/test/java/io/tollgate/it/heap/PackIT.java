@@ -36,8 +36,8 @@ class PackIT {
     /** Above the IDs that the transactional producers get. */
     private static final long FIRST_ID = 100_000;
 
-    private static final int MOST_BYTES_PER_ENTRY = 16;
-    private static final int MOST_PACKED_DESCRIBED = 10_000;
+    private static final int MAX_BYTES_PER_ENTRY = 16;
+    private static final int MAX_PACKED_DESCRIBED = 10_000;
     private static final String LOST = "Tollgate has lost packed producers of ";
 
     private static final List<Long> OPEN_TRANSACTIONS = new ArrayList<>();
@@ -52,7 +52,7 @@ class PackIT {
     static void flood() throws Exception {
         builder = Guarded.broker("pack")
                 .heapMb(128)
-                // A start waits for several heartbeats.
+                // A startup waits for several heartbeats.
                 .property("broker.heartbeat.interval.ms", "300");
         broker = builder.start();
         heap = new Heap(broker);
@@ -77,7 +77,7 @@ class PackIT {
         long packed = heap.get("PackedEntries");
         long bytes = heap.get("PackedBytes");
         assertTrue(packed >= PRODUCERS * PARTITIONS - heap.entriesIn(1), packed + " entries are packed");
-        assertTrue(bytes > packed && bytes <= MOST_BYTES_PER_ENTRY * packed, bytes + " bytes for " + packed);
+        assertTrue(bytes > packed && bytes <= MAX_BYTES_PER_ENTRY * packed, bytes + " bytes for " + packed);
         heap.assertLine("Tollgate packs producers: ", "WARN", "topic flooded", "user ANONYMOUS", "127.0.0.2", "raw");
         assertEquals(1, heap.lines("Tollgate packs").size());
 
@@ -90,9 +90,9 @@ class PackIT {
     @Order(2)
     void describe_producers_shows_all_open_transactions_but_not_all_entries() throws Exception {
         assertEquals(OPEN_TRANSACTIONS, heap.openTransactions());
-        int most = MOST_PACKED_DESCRIBED + heap.entriesIn(1) / PARTITIONS;
+        int max = MAX_PACKED_DESCRIBED + heap.entriesIn(1) / PARTITIONS;
         int described = heap.producers().size();
-        assertTrue(described <= most, described + " entries");
+        assertTrue(described <= max, described + " entries");
         assertTrue(heap.producers().containsKey(nextId - 1), "the newest is missing");
     }
 
@@ -117,7 +117,7 @@ class PackIT {
 
     @Test
     @Order(5)
-    void a_crash_and_a_start_with_a_typo_in_mode_observe_lose_nothing() throws Exception {
+    void a_crash_and_a_startup_with_a_typo_in_mode_observe_lose_nothing() throws Exception {
         addProducers(100);
         broker.kill();
         Guarded.append(broker, Guarded.MODE, "observe");
@@ -158,12 +158,12 @@ class PackIT {
     @Order(7)
     void the_broker_starts_without_the_agent_and_knows_what_is_open_or_new() throws Exception {
         // Snapshots share two budgets, and the logs that load first after a crash may add one.
-        int most = heap.entriesIn(3);
+        int max = heap.entriesIn(3);
         broker.stop();
         builder.agent(null);
         heap.startAgain(PARTITIONS);
 
-        assertTrue(broker.producerIdCount() <= most, broker.producerIdCount() + " entries");
+        assertTrue(broker.producerIdCount() <= max, broker.producerIdCount() + " entries");
         assertEquals(OPEN_TRANSACTIONS, heap.openTransactions());
         assertTrue(heap.producers().keySet().stream().allMatch(id -> id >= 0), "Kafka has kept the marker entry");
         long records = heap.records();

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 @Ci
 class PackModeIT {
     private static final long FIRST_ID = 100_000;
-    /** Room for about 12,000 packed entries. */
+    /** A budget for about 12,000 packed entries. */
     private static final String TINY_SHARE = "0.0005";
 
     private static final int SAMPLES = 200;

@@ -27,10 +27,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RealSizesIT {
     private static final int WIDE = 100;
     private static final int BATCHES = 5;
-    /** Kafka keeps up to so many samples of each kind of request. */
+    /** Kafka keeps up to this number of samples of each kind of request. */
     private static final int SAMPLES = 1_100;
 
-    /** The agent remembers up to so many new producer IDs, to name their clients. */
+    /** The agent remembers up to this number of new producer IDs, to name their clients. */
     private static final int REMEMBERED_IDS = 8_192;
 
     private static final int SHORT_IDLE_MS = 1_000;

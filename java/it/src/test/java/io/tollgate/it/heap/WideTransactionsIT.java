@@ -21,13 +21,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A client gets its transactional IDs while the heap has room. Its producers are known by the time
+ * A client gets its transactional IDs before the heap fills. Its producers are known by the time
  * that they fill the heap.
  */
 @Ci
 class WideTransactionsIT {
     private static final int WIDE = 100;
-    private static final int LEAST_BYTES_OF_ID = 400;
+    private static final int MIN_BYTES_OF_ID = 400;
 
     private interface Step {
         Errors take(Transactional producer) throws Exception;
@@ -86,9 +86,9 @@ class WideTransactionsIT {
                 });
                 // Small requests may use up the pool for transactional producers, a tenth of a
                 // budget.
-                long most = heap.get("HeapBudgetBytes") / 10 / LEAST_BYTES_OF_ID;
+                long maxIds = heap.get("HeapBudgetBytes") / 10 / MIN_BYTES_OF_ID;
                 short error = Errors.NONE.code();
-                for (int i = 0; i <= most && error == Errors.NONE.code(); i++) {
+                for (int i = 0; i <= maxIds && error == Errors.NONE.code(); i++) {
                     error = TransactionalIds.ask(flood.connection(), "more-" + i)
                             .errorCode();
                 }

@@ -24,7 +24,7 @@ class GuardHeapTest extends ProduceRig {
     private final FakeMachine machine = new FakeMachine();
     private final HeapBudget budget = machine.budget();
 
-    /** Its start finds so many producers in the topic that it forgets the first ones. */
+    /** Its startup finds too many producers in the topic, so it evicts the first ones. */
     private void startAfterAFlood() throws Exception {
         broker.properties.put("log.cleaner.enable", "false");
         Settings settings = Settings.read(broker.properties);
@@ -101,7 +101,7 @@ class GuardHeapTest extends ProduceRig {
     }
 
     @Test
-    void a_batch_that_was_refused_for_the_heap_is_not_overtaken_when_the_danger_ends() throws Exception {
+    void a_batch_that_was_refused_for_the_heap_is_not_overtaken_when_the_refusals_end() throws Exception {
         startAfterAFlood();
         long refused = flood();
         broker.properties.put(Setting.HEAP_SHARE.key, "0.9");

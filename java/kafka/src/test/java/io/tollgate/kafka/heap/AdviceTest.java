@@ -30,7 +30,7 @@ class AdviceTest extends Simulation {
     private final List<FakeLog> leaky = topic("leaky", 1);
     private final Map<String, String> stored = new HashMap<>(Map.of(Setting.HEAP_SHARE.key, "0.05"));
 
-    /** What mode enforce does about a leak of so many budgets that has taken so long. */
+    /** What mode enforce does about a leak, given its size in budgets and its duration. */
     enum Stage {
         PACKS(0.5, MIN_IDLE),
         FORGETS_IDLE(1.5, 4 * MIN_IDLE),
@@ -116,7 +116,7 @@ class AdviceTest extends Simulation {
     }
 
     @Test
-    void during_refusals_it_names_the_way_to_end_them() {
+    void status_names_the_way_to_end_refusals() {
         setMode("enforce");
         leak(Stage.REFUSES, Stage.REFUSES.durationMs);
         Advice advice = broker.status();

@@ -114,7 +114,7 @@ public record BudgetProbe(HeapBudget budget) {
         return budget.forgetter.early();
     }
 
-    /** @param watcher gets the partition and the producer ID of each entry that goes */
+    /** @param watcher gets the partition and the producer ID of each evicted entry */
     @SuppressWarnings("unchecked")
     public void watchForgetter(ObjLongConsumer<String> watcher) throws ReflectiveOperationException {
         Field field = Forgetter.class.getDeclaredField("gone");

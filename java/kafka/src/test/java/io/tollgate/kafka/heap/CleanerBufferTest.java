@@ -58,7 +58,7 @@ class CleanerBufferTest {
         assertNull(buffer.take(bytes));
     }
 
-    /** A broker that is starting, and has replayed so many producers of one log. */
+    /** Returns the budget of a starting broker that has replayed these producers of one log. */
     private HeapBudget afterReplayOf(int producers) {
         HeapBudget budget = machine.budget();
         budget.configure(Simulation.settings(Map.of(
@@ -82,7 +82,7 @@ class CleanerBufferTest {
     }
 
     @Test
-    void a_buffer_that_no_cleaner_has_taken_goes_after_startup() {
+    void a_buffer_that_no_cleaner_has_taken_is_freed_after_startup() {
         HeapBudget budget = afterReplayOf(2 * Simulation.UNPACKED);
         budget.tick.run();
         System.gc();

@@ -31,7 +31,7 @@ class FullHeapTest extends Simulation {
     }
 
     @Test
-    void it_does_not_blame_others_for_producer_state() {
+    void the_log_does_not_blame_others_for_producer_state() {
         machine.transactionalIds = 2 * BUDGET;
         machine.liveBytes = FULL;
         idle(MINUTE);

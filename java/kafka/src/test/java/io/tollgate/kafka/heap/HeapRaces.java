@@ -30,15 +30,15 @@ import org.junit.jupiter.api.function.Executable;
 
 /**
  * The scenarios of {@code make test-schedules}. Most have more state than the last resort allows,
- * and enough of it may go without harm. Keep them tiny, or a scheduler will not find the one bad
- * order. Each needs a row in scripts/plant-faults.
+ * and enough of it can be evicted without harm. Keep them tiny, or a scheduler will not find the
+ * one bad order. Each needs a row in scripts/plant-faults.
  */
 public final class HeapRaces {
     private static final long NEW = 1_000;
 
     private HeapRaces() {}
 
-    /** Two fetchers help to forget, beside the tick. */
+    /** Two fetchers assist with the eviction, beside the tick. */
     public static void writers() {
         TinyBroker broker = new TinyBroker();
         FakeLog clicks = broker.copy("clicks", 140);
@@ -49,7 +49,7 @@ public final class HeapRaces {
         broker.assertPromises();
     }
 
-    /** The second entry exceeds the room of unpacked ones, so the fetcher packs and then helps. */
+    /** The second entry exceeds the unpacked limit, so the fetcher packs and then evicts. */
     private static void fetch(TinyBroker broker, FakeLog log) {
         broker.write(log, NEW, HOUR);
         broker.write(log, NEW + 1, HOUR);
@@ -65,7 +65,7 @@ public final class HeapRaces {
     }
 
     /** The oldest producer comes back while its entry is being forgotten. */
-    public static void lookUp() {
+    public static void lookup() {
         TinyBroker broker = new TinyBroker();
         FakeLog clicks = broker.copy("clicks", 280);
         race(() -> broker.write(clicks, 0, 0), broker::forget);
@@ -98,7 +98,7 @@ public final class HeapRaces {
         broker.assertNoHarm();
     }
 
-    /** Enough has expired, whether Kafka, a fetcher or the budget's thread removes it. */
+    /** Enough has expired, whether Kafka, a fetcher or the background thread removes it. */
     public static void expiry() {
         TinyBroker broker = new TinyBroker();
         FakeLog clicks = broker.copy("clicks", 1);
@@ -118,15 +118,15 @@ public final class HeapRaces {
         TinyBroker broker = new TinyBroker();
         List<FakeLog> logs =
                 Stream.generate(() -> broker.copy("clicks", 90)).limit(3).toList();
-        LongSupplier cutLogs =
+        LongSupplier evictedLogs =
                 () -> logs.stream().filter(log -> log.entries() < log.added).count();
-        AtomicLong cutBefore = new AtomicLong();
+        AtomicLong evictedBefore = new AtomicLong();
         Executable operator = () -> {
             broker.budget.configure(TinyBroker.MODE_PACK);
-            cutBefore.set(cutLogs.getAsLong());
+            evictedBefore.set(evictedLogs.getAsLong());
         };
         race(operator, broker::forget);
-        assertTrue(cutLogs.getAsLong() <= cutBefore.get() + 1, "forgotten in mode pack");
+        assertTrue(evictedLogs.getAsLong() <= evictedBefore.get() + 1, "forgotten in mode pack");
         broker.assertPromises();
     }
 
@@ -148,8 +148,8 @@ public final class HeapRaces {
         broker.assertPromises();
     }
 
-    /** An older file shrinks to its difference from the next one, while entries are forgotten. */
-    public static void tidying() throws IOException {
+    /** An older file shrinks to a delta file, while entries are evicted. */
+    public static void cleaning() throws IOException {
         TinyBroker broker = new TinyBroker();
         broker.addPacked(broker.log("busy"), 200, 0);
         FakeLog clicks = broker.copy("clicks", 60);
@@ -158,7 +158,7 @@ public final class HeapRaces {
             folder.roll(1_000);
             folder.roll(2_000);
             // As after a truncation, Kafka writes the second snapshot anew.
-            race(broker.machine::runBackground, broker::forget, () -> folder.roll(2_000));
+            race(broker.machine::runFileTasks, broker::forget, () -> folder.roll(2_000));
             folder.assertLoads(1_000, clicks.producerIds(), before);
             folder.assertLoads(2_000, clicks.producerIds(), before);
         }
@@ -192,7 +192,7 @@ public final class HeapRaces {
                 disk.newEpoch(clicks);
                 broker.addPacked(clicks, 5, 0);
             };
-            race(broker.machine::runBackground, kafka);
+            race(broker.machine::runFileTasks, kafka);
 
             PackedEntry active = clicks.packedEntries().findAny().orElseThrow();
             assertEquals(0, clicks.in(new FakeMachine().budget()).idleMs(active), "idle after a crash");
@@ -209,7 +209,7 @@ public final class HeapRaces {
                 broker.budget.events().closed(broker.tracked(clicks));
                 Files.deleteIfExists(file);
             };
-            race(broker.machine::runBackground, kafka);
+            race(broker.machine::runFileTasks, kafka);
             assertFalse(Files.exists(file), "a file was written after its log had closed");
         }
     }
@@ -249,13 +249,13 @@ public final class HeapRaces {
             budget.events().opened(into.in(budget), into, () -> false);
         }
 
-        void assertLoads(long offset, Set<Long> least, Set<Long> most) throws IOException {
+        void assertLoads(long offset, Set<Long> required, Set<Long> allowed) throws IOException {
             HeapBudget next = new FakeMachine().budget();
             FakeLog loaded = new FakeLog(log.topic(), 0);
             load(offset, loaded, next);
             assertEquals(0, new BudgetProbe(next).forgetter().entries(), "entries lost in the load");
             Set<Long> ids = loaded.producerIds();
-            assertTrue(ids.containsAll(least) && most.containsAll(ids), "the snapshot is not whole");
+            assertTrue(ids.containsAll(required) && allowed.containsAll(ids), "the snapshot is not whole");
         }
 
         @Override

@@ -60,7 +60,7 @@ class TransactionsTest extends Simulation {
         });
         assertTrue(broker.refused() > 0);
         assertTrue(transact("neighbour", wide.subList(0, 1)));
-        assertTrue(broker.stateBytes() < 2.5 * BUDGET_BYTES, broker.fixedBytes() + " bytes");
+        assertTrue(broker.stateBytes() < 2.5 * BUDGET_BYTES, broker.transactionBytes() + " bytes");
         assertEquals(0, probe.forgetter().entries());
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak (100 %"));
     }
@@ -121,7 +121,7 @@ class TransactionsTest extends Simulation {
     }
 
     @Test
-    void a_new_producer_pays_once_for_each_partition_while_transactions_are_limited() {
+    void a_new_producer_is_charged_once_for_each_partition_while_transactions_are_limited() {
         run(10 * MINUTE, second -> broker.begin(LEAK, newProducerId(), wide));
         assertTrue(broker.refused() > 0);
 
@@ -144,7 +144,7 @@ class TransactionsTest extends Simulation {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3})
-    void the_ids_that_a_takeover_brings_fit_and_no_more_room_stays_free(int replicas) {
+    void the_ids_that_a_failover_brings_fit_and_no_more_bytes_stay_free(int replicas) {
         for (int partition = 0; partition < 4; partition++) {
             broker.addPartition(Coordinator.TOPIC, replicas);
         }
@@ -199,7 +199,7 @@ class TransactionsTest extends Simulation {
 
     /** A broker that has just started leads one partition, which a client may have filled alone. */
     @Test
-    void a_guess_about_a_takeover_costs_no_entry() {
+    void a_guess_about_a_failover_costs_no_entry() {
         topic(Coordinator.TOPIC, 50);
         FakeLog table = log("table");
         table.isCompacted = true;

@@ -21,14 +21,14 @@ class UnknownStateTest extends Simulation {
     }
 
     @Test
-    void transactional_ids_that_it_cannot_count_cause_no_refusal() {
+    void transactional_ids_that_cannot_be_counted_cause_no_refusal() {
         machine.hasUnknownCoordinator = true;
         run(30 * MINUTE, second -> atRate(second, 3 * BUDGET, () -> assertTrue(newTransactionalId("flink"))));
         assertPacksWithout(Part.TRANSACTIONAL_IDS_IN_BUDGET, "Tollgate does not count transactional IDs");
     }
 
     @Test
-    void sensors_that_it_cannot_count_do_not_stop_the_startup() {
+    void sensors_that_cannot_be_counted_do_not_stop_the_startup() {
         machine.sensors.areUnknown = true;
         broker.restart();
         assertPacksWithout(Part.CLIENT_SENSORS, "Tollgate does not bound the sensors");

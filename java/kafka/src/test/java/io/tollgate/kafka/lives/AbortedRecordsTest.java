@@ -50,7 +50,7 @@ class AbortedRecordsTest {
         // The last record has the oldest time, so its entry is the first to expire.
         broker.replicate(
                 orders,
-                List.of(batch(Kind.TRANSACTIONAL, 7, 0), batch(Kind.ABORT, 7, 0), batch(Kind.PLAIN, 8, 20)),
+                List.of(batch(Kind.TRANSACTIONAL, 7, 0), batch(Kind.ABORT, 7, 0), batch(Kind.NON_TRANSACTIONAL, 8, 20)),
                 null);
         broker.setClock(broker.nowMs() + HOUR_MS);
         for (int minute = 0; minute < 5; minute++) {

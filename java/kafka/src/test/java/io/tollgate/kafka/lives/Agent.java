@@ -26,9 +26,9 @@ public interface Agent {
      * The producers that it has forgotten or found expired.
      *
      * @param ids by partition
-     * @param mostPackedBytes of all logs, just before any of these went
+     * @param maxPackedBytes of all logs, just before any of these was evicted
      */
-    record Removed(Map<String, Set<Long>> ids, long mostPackedBytes) {}
+    record Removed(Map<String, Set<Long>> ids, long maxPackedBytes) {}
 
     /** With ZooKeeper, a broker loads its logs before it takes requests. */
     void logsWillLoad(Map<String, String> settings);

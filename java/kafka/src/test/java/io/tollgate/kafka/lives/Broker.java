@@ -31,7 +31,7 @@ final class Broker {
     private static final int OPEN_TRANSACTIONS_BYTES = 100 * 600;
 
     final List<Partition> partitions = new ArrayList<>();
-    /** Steps and lines of the log, for a failure. */
+    /** Steps and log messages, for a failure. */
     final List<String> story = new ArrayList<>();
 
     /** Null while the broker runs without it. */
@@ -168,7 +168,7 @@ final class Broker {
         }
         electLeaders();
         if (agent != null && hasPacked && agent.usedBytes() > heapBytes + OPEN_TRANSACTIONS_BYTES) {
-            throw new AssertionError("a start has taken " + agent.usedBytes() + " bytes of a heap of " + heapBytes);
+            throw new AssertionError("a startup has taken " + agent.usedBytes() + " bytes of a heap of " + heapBytes);
         }
         twins.saw("loaded packed", agent == null ? 0 : agent.packedEntries());
         end(partitions, crash);
@@ -312,7 +312,7 @@ final class Broker {
         boolean isSafeToRemove = agent != null
                 && agent.isTicking()
                 && agent.packedEntries() == 0
-                && agent.usedBytes() <= harm.leastBudgetBytes();
+                && agent.usedBytes() <= harm.minBudgetBytes();
         plan(crash);
         if (agent != null) {
             agent.stop();

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 
 /**
- * Counts the bytes of a nearly full {@link Disk}, in blocks. The disk always has room for what
+ * Counts the bytes of a nearly full {@link Disk}, in blocks. The disk always has capacity for what
  * Kafka would need without new files of the agent. So a write of Kafka fails only because of those.
  */
 final class Capacity {

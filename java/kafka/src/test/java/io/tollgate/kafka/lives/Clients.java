@@ -151,11 +151,11 @@ final class Clients {
     private RawBatch next(Producer producer, long timeMs) {
         return producer.isTransactional && random.nextInt(3) > 0
                 ? marker(producer, nowMs.getAsLong())
-                : data(producer, 1 + random.nextInt(RawBatch.MOST_RECORDS), timeMs);
+                : data(producer, 1 + random.nextInt(RawBatch.MAX_RECORDS), timeMs);
     }
 
     private RawBatch data(Producer producer, int records, long timeMs) {
-        Kind kind = producer.isTransactional ? Kind.TRANSACTIONAL : Kind.PLAIN;
+        Kind kind = producer.isTransactional ? Kind.TRANSACTIONAL : Kind.NON_TRANSACTIONAL;
         RawBatch batch = new RawBatch(kind, producer.id, producer.epoch, producer.sequence, records, timeMs, 0);
         producer.sequence = (producer.sequence + records) & Integer.MAX_VALUE;
         producer.sent.add(batch);

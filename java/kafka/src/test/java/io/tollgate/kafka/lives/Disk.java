@@ -46,7 +46,7 @@ public final class Disk {
     private static final int NUMBER_AT = 14;
     private static final int BASE_AT = 18;
     private static final int HEADER_BYTES = 62;
-    /** So much has room for the files of any life, beside what the agent leaves free for Kafka. */
+    /** These bytes hold the files of any life, beside what the agent leaves free for Kafka. */
     static final long AMPLE_BYTES = 3 << 20;
 
     private static final Map<Path, Disk> BY_ROOT = new ConcurrentHashMap<>();
@@ -93,7 +93,8 @@ public final class Disk {
     }
 
     /**
-     * The step goes on after so many calls, and {@link #crash} then takes the files back to there.
+     * The step goes on after this number of calls, and {@link #crash} then takes the files back to
+     * there.
      */
     void planCrash(int calls, boolean withThoseOfAgent) {
         callsToCrash = calls;
@@ -300,19 +301,19 @@ public final class Disk {
 
     /** With the file that a load now begins, the disk has a log's entries at most twice. */
     private void checkCopies(Path folder) throws IOException {
-        List<Path> whole = new ArrayList<>();
+        List<Path> full = new ArrayList<>();
         for (Path file : Partition.files(folder, Disk::isPacked)) {
             ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
             if (bytes.limit() > HEADER_BYTES && bytes.getLong(BASE_AT) == -1 && !wasTorn(file)) {
-                whole.add(file);
+                full.add(file);
             }
         }
         // A damaged file stays as it is, and so does its base.
         boolean hasDamage = Partition.files(folder, Disk::isPacked).stream()
                 .anyMatch(file -> harmed.has(file, Excuse.DAMAGED_FILE));
         boolean couldNotShrink = fault != null || isNearlyFull || hasDamage;
-        if (whole.size() > 1 && !excuses.useIf(couldNotShrink, Excuse.FURTHER_COPY)) {
-            throw new AssertionError("a load begins a further whole file beside " + whole);
+        if (full.size() > 1 && !excuses.useIf(couldNotShrink, Excuse.FURTHER_COPY)) {
+            throw new AssertionError("a load begins a further full file beside " + full);
         }
     }
 

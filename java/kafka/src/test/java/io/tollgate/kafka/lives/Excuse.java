@@ -22,7 +22,7 @@ enum Excuse {
     NO_COMPACTION(7),
     /** A lost file has left only one twin without entries, so it alone would replay nothing. */
     EMPTY_AFTER_LOST_FILE(1),
-    /** Kafka cannot replay a hostile client's plain batch within its own open transaction. */
+    /** Kafka cannot replay a non-transactional batch within its producer's open transaction. */
     NEITHER_STARTS(1),
     /** The cleaner fails on a torn segment before the log's start, which Kafka never recovers. */
     NEITHER_COMPACTS(1),
@@ -34,7 +34,7 @@ enum Excuse {
     REPLAYED_TRANSACTIONS(2),
     /** The unexpired entries exceed their limit only with the first block of each log. */
     FIRST_BLOCK(1),
-    /** An agent that cannot read the settings leaves room for the cleaner's default buffer. */
+    /** An agent that cannot read the settings leaves heap for the cleaner's default buffer. */
     CLEANER_BUFFER(1),
     /** A marker has left an entry only its time, which passes without a tick. */
     IDLE_BY_WALL_CLOCK(1),
@@ -56,7 +56,7 @@ enum Excuse {
     SWAP_WITHOUT_AGENT(1),
     /** The power failed before the sync of this file, and no segment is left to replay. */
     ONLY_UNSYNCED_COPY(1),
-    /** The same with segments left. It excuses the line in the log, but no entry. */
+    /** The same with segments left. It excuses the log message, but no entry. */
     TORN_FILE(1),
     /** A recovery has forgotten entries and lost a file, so that file counts for fewer. */
     LOSS_AFTER_FORGETTING(2),
@@ -64,7 +64,7 @@ enum Excuse {
     // Files on a bad disk:
     /** The recovery point has passed a file whose sync has failed. */
     UNSYNCED_FILE(4),
-    /** A load could not shrink a whole file before it began the next. */
+    /** A load could not shrink a full file before it began the next. */
     FURTHER_COPY(4);
 
     /** How many of a hundred lives need it, rounded up. {@code make test-lives} prints that. */

@@ -15,7 +15,7 @@ final class Excuses {
     private static final double DEVIATIONS = 3;
 
     /**
-     * No chance has a part in the lives of CI, so they may be only so many above the usual rate.
+     * The lives of CI have fixed seeds, so they may exceed the usual rate only by this number.
      */
     private static final int MARGIN_OF_FIXED_LIVES = 3;
 
@@ -48,16 +48,16 @@ final class Excuses {
 
     List<Excuse> tooCommon() {
         return Arrays.stream(Excuse.values())
-                .filter(excuse -> needed.getOrDefault(excuse, 0) > mostLives(excuse))
+                .filter(excuse -> needed.getOrDefault(excuse, 0) > maxLives(excuse))
                 .toList();
     }
 
     String describe(Excuse excuse) {
         return "excuse %s: %d of %d lives, usually %d %%, at most %d"
-                .formatted(excuse, needed.getOrDefault(excuse, 0), lives, excuse.usualPercent, mostLives(excuse));
+                .formatted(excuse, needed.getOrDefault(excuse, 0), lives, excuse.usualPercent, maxLives(excuse));
     }
 
-    private long mostLives(Excuse excuse) {
+    private long maxLives(Excuse excuse) {
         if (areSeedsFixed) {
             return (long) Math.ceil(lives * excuse.usualPercent / 100.0) + MARGIN_OF_FIXED_LIVES;
         }

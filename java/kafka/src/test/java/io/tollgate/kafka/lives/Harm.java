@@ -14,7 +14,7 @@ final class Harm {
     private static final Set<String> MODES = Set.of("enforce", "pack", "observe", "off");
     private static final double DEFAULT_SHARE = 0.25;
     /** That is where step 2 begins. */
-    private static final int MOST_UNPACKED_BUDGETS = 2;
+    private static final int MAX_UNPACKED_BUDGETS = 2;
     /** A plan may lag a little behind the state. */
     private static final double NEARLY = 0.9;
 
@@ -31,7 +31,7 @@ final class Harm {
     private String mode = "observe";
     private double share = DEFAULT_SHARE;
 
-    private double leastShare = DEFAULT_SHARE;
+    private double minShare = DEFAULT_SHARE;
     private long minIdleMs;
     private boolean expectsCleaner;
     private boolean hasStarted;
@@ -51,14 +51,14 @@ final class Harm {
         mode = MODES.contains(givenMode) ? givenMode : mode;
         String givenShare = settings.getOrDefault(PREFIX + "heap.share", "" + DEFAULT_SHARE);
         share = givenShare.matches("[\\d.]+") ? Double.parseDouble(givenShare) : share;
-        leastShare = share > 0 ? Math.min(leastShare, share) : leastShare;
+        minShare = share > 0 ? Math.min(minShare, share) : minShare;
         expectsCleaner = !"false".equals(settings.get("log.cleaner.enable"));
         minIdleMs = Long.parseLong(settings.getOrDefault(PREFIX + "min.idle.ms", "900000"));
     }
 
     /** The least that the agent has had in this run. */
-    long leastBudgetBytes() {
-        return (long) (leastShare * heapBytes);
+    long minBudgetBytes() {
+        return (long) (minShare * heapBytes);
     }
 
     void endStartup() {
@@ -95,7 +95,7 @@ final class Harm {
     void checkPacking(long closedEntries) {
         boolean packs = (mode.equals("enforce") || mode.equals("pack")) && share > 0;
         long unpackedBytes = (closedEntries - agent.packedEntries()) * Life.ENTRY_BYTES;
-        check(!packs || unpackedBytes <= MOST_UNPACKED_BUDGETS * share * heapBytes, "leaves too much unpacked");
+        check(!packs || unpackedBytes <= MAX_UNPACKED_BUDGETS * share * heapBytes, "leaves too much unpacked");
     }
 
     void read(List<String> lines) {

@@ -33,7 +33,7 @@ final class Histories {
     private final Map<Long, History> byId = new HashMap<>();
     private long expiredUpToMs;
     private long highestOffset;
-    private long mostOpenInStep;
+    private long maxOpenInStep;
     private long begunInLife;
     private boolean replays;
 
@@ -63,7 +63,7 @@ final class Histories {
         long begun = batches.stream()
                 .filter(batch -> batch.kind() == RawBatch.Kind.TRANSACTIONAL)
                 .count();
-        mostOpenInStep += begun;
+        maxOpenInStep += begun;
         begunInLife += begun;
     }
 
@@ -74,17 +74,17 @@ final class Histories {
 
     /** @param openTransactions those that the stock twin has now */
     void endStep(int openTransactions) {
-        mostOpenInStep = openTransactions;
+        maxOpenInStep = openTransactions;
         replays = false;
     }
 
-    long mostOpenInStep() {
-        return mostOpenInStep;
+    long maxOpenInStep() {
+        return maxOpenInStep;
     }
 
     /** A replay takes many earlier appends as one. */
-    long mostOpenWithReplay() {
-        return replays ? begunInLife : mostOpenInStep;
+    long maxOpenWithReplay() {
+        return replays ? begunInLife : maxOpenInStep;
     }
 
     void forgotten(long producerId) {

@@ -9,10 +9,10 @@ import java.util.List;
  * at the end how often each thing has happened and each {@link Excuse} was needed.
  *
  * <p>Arguments: the class path of Kafka, the agent and these tests; a folder; the first seed; the
- * most seeds; the most seconds.
+ * maximum of seeds; the maximum of seconds.
  */
 public final class LivesMain {
-    private static final int MOST_FAILURES = Integer.getInteger("lives.failures", 3);
+    private static final int MAX_FAILURES = Integer.getInteger("lives.failures", 3);
 
     private LivesMain() {}
 
@@ -20,14 +20,14 @@ public final class LivesMain {
         Twins twins = new Twins(arguments[0], Path.of(arguments[1]).toAbsolutePath());
         System.setErr(new PrintStream(twins.log, true));
         long first = Long.parseLong(arguments[2]);
-        long most = Long.parseLong(arguments[3]);
+        long maxLives = Long.parseLong(arguments[3]);
         long endNs = System.nanoTime() + Long.parseLong(arguments[4]) * 1_000_000_000;
         if (Boolean.getBoolean("lives.fixed")) {
             twins.excuses.expectFixedSeeds();
         }
         int lives = 0;
         int failures = 0;
-        while (lives < most && failures < MOST_FAILURES && System.nanoTime() - endNs < 0) {
+        while (lives < maxLives && failures < MAX_FAILURES && System.nanoTime() - endNs < 0) {
             failures += passes(twins, first + lives++) ? 0 : 1;
             twins.excuses.endLife();
         }

@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
 
 /**
  * Finds out after each step which producers the guarded twin has forgotten. Each loss needs a cause
- * that the manual names, a line in the log, and its count.
+ * that the manual names, a log message, and its count.
  */
 final class Losses {
     private static final Pattern LOST =
@@ -68,7 +68,7 @@ final class Losses {
         Agent.Removed removed = agent.takeRemoved();
         if (forHeap != 0) {
             harm.checkForgetting(removed.ids(), twins.guardedDisk.isLoading, wereActive);
-            thresholds.check(removed.mostPackedBytes(), harm.budgetBytes(), wereActive);
+            thresholds.check(removed.maxPackedBytes(), harm.budgetBytes(), wereActive);
             forgottenForHeap(removed.ids(), forHeap);
             twins.excuses.useIf(!lostFiles.isEmpty(), Excuse.LOSS_AFTER_FORGETTING);
         }
@@ -162,9 +162,9 @@ final class Losses {
                 .count();
     }
 
-    private static void checkCount(long least, long count) {
-        if (count < least) {
-            throw new AssertionError("the agent counts " + count + " of at least " + least + " forgotten entries");
+    private static void checkCount(long min, long count) {
+        if (count < min) {
+            throw new AssertionError("the agent counts " + count + " of at least " + min + " forgotten entries");
         }
     }
 

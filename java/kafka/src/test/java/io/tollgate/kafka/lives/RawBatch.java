@@ -8,8 +8,8 @@ import java.util.zip.CRC32C;
  */
 public record RawBatch(
         Kind kind, long producerId, short epoch, int sequence, int records, long timeMs, int coordinatorEpoch) {
-    public static final int MOST_BYTES = 128;
-    static final int MOST_RECORDS = 4;
+    public static final int MAX_BYTES = 128;
+    static final int MAX_RECORDS = 4;
 
     private static final int LENGTH_AT = 8;
     private static final int CHECKSUM_AT = 17;
@@ -17,7 +17,7 @@ public record RawBatch(
     private static final short CONTROL = 0x20;
 
     public enum Kind {
-        PLAIN,
+        NON_TRANSACTIONAL,
         TRANSACTIONAL,
         ABORT,
         COMMIT
@@ -29,7 +29,7 @@ public record RawBatch(
 
     public void writeTo(ByteBuffer out, long baseOffset, int leaderEpoch) {
         int start = out.position();
-        int attributes = (kind == Kind.PLAIN ? 0 : TRANSACTIONAL) | (isMarker() ? CONTROL : 0);
+        int attributes = (kind == Kind.NON_TRANSACTIONAL ? 0 : TRANSACTIONAL) | (isMarker() ? CONTROL : 0);
         out.putLong(baseOffset).putInt(0).putInt(leaderEpoch).put((byte) 2).putInt(0);
         out.putShort((short) attributes).putInt(records - 1).putLong(timeMs).putLong(timeMs);
         out.putLong(producerId).putShort(epoch).putInt(sequence).putInt(records);

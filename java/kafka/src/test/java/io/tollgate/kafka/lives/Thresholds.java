@@ -12,7 +12,7 @@ final class Thresholds {
     private static final double STEP_2 = 2;
     private static final double STEP_3 = 2.5;
     private static final double ALWAYS_KEPT = 1.0 / 8;
-    /** Beside open transactions, step 1 comes a little before step 2, and a plan may lag. */
+    /** Beside open transactions, eviction begins just before refusals, and a plan may lag. */
     private static final double NEARLY = 0.95;
 
     private static final int OPEN_TRANSACTION_BYTES = 600;
@@ -34,10 +34,10 @@ final class Thresholds {
         if (mayForget(Math.min(packedBytes, livingBytes), budgetBytes, wereActive)) {
             return;
         }
-        long mostBytes = Math.min(packedBytes, livingBytes + sum(one -> FIRST_BLOCK_BYTES));
-        if (!excuses.useIf(mayForget(mostBytes, budgetBytes, wereActive), Excuse.FIRST_BLOCK)) {
+        long maxBytes = Math.min(packedBytes, livingBytes + sum(one -> FIRST_BLOCK_BYTES));
+        if (!excuses.useIf(mayForget(maxBytes, budgetBytes, wereActive), Excuse.FIRST_BLOCK)) {
             throw new AssertionError("the agent forgets " + (wereActive ? "active" : "idle") + " producers at "
-                    + mostBytes + " packed bytes and " + sum(one -> one.histories.mostOpenInStep())
+                    + maxBytes + " packed bytes and " + sum(one -> one.histories.maxOpenInStep())
                     + " open transactions, with a budget of " + budgetBytes);
         }
     }
@@ -50,11 +50,11 @@ final class Thresholds {
             return false;
         }
         double missingBytes = NEARLY * (wereActive ? STEP_3 : STEP_2) * budgetBytes - packedBytes;
-        double leastOpen = Math.max(1, missingBytes / OPEN_TRANSACTION_BYTES);
-        long open = sum(one -> one.histories.mostOpenInStep());
-        long withReplay = sum(one -> one.histories.mostOpenWithReplay());
-        return excuses.useIf(open >= leastOpen, Excuse.OPEN_TRANSACTIONS)
-                || excuses.useIf(withReplay >= leastOpen, Excuse.REPLAYED_TRANSACTIONS);
+        double minOpen = Math.max(1, missingBytes / OPEN_TRANSACTION_BYTES);
+        long open = sum(one -> one.histories.maxOpenInStep());
+        long withReplay = sum(one -> one.histories.maxOpenWithReplay());
+        return excuses.useIf(open >= minOpen, Excuse.OPEN_TRANSACTIONS)
+                || excuses.useIf(withReplay >= minOpen, Excuse.REPLAYED_TRANSACTIONS);
     }
 
     private long sum(ToLongFunction<Partition> ofEach) {

@@ -55,7 +55,7 @@ final class Twins {
         }
     }
 
-    /** The agent's lines since the last call. */
+    /** The agent's log messages since the last call. */
     List<String> takeLines() {
         List<String> lines = log.toString(StandardCharsets.UTF_8)
                 .lines()

@@ -23,7 +23,7 @@ class OldProducersTest {
 
     private final FakeMachine machine = new FakeMachine();
     private final HeapBudget budget = machine.budget();
-    /** Its filter has room for all these producers. */
+    /** Its filter has the capacity for all these producers. */
     private final OldProducers old = new OldProducers(new Parts(), 1L << 30, machine::nowMs);
 
     private void switchOn() {
@@ -89,7 +89,7 @@ class OldProducersTest {
     }
 
     @Test
-    void without_the_budget_the_same_topics_count() {
+    void the_same_topics_count_without_the_budget() {
         switchOn();
         old.addedWithoutBudget(machine, "payments", false, 5);
         old.addedWithoutBudget(budget, "__consumer_offsets", true, 15);
@@ -99,7 +99,7 @@ class OldProducersTest {
     }
 
     @Test
-    void it_forgets_all_when_the_last_guard_has_left() {
+    void all_producers_are_forgotten_when_the_last_guard_has_left() {
         old.join("first", Simulation.settings(Map.of()));
         old.join("second", Simulation.settings(Map.of()));
         loaded("orders", 10);

@@ -62,7 +62,7 @@ class SeenProducersTest extends Simulation {
     }
 
     @Test
-    void it_works_without_a_budget_and_catches_up_after_mode_off() {
+    void the_filter_works_without_a_budget_and_catches_up_after_mode_off() {
         FakeLog log = log("orders");
         change(settings(Map.of(Setting.MODE.key, "off")));
         write(log, 1);

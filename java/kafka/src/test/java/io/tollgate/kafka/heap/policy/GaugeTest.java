@@ -58,16 +58,16 @@ class GaugeTest extends Simulation {
     }
 
     @Test
-    void entries_fill_it() {
+    void entries_fill_the_gauge() {
         assertRisesEvenly(() -> broker.produce(LEAK, newProducerId(), events));
         assertNames("entries", "events");
     }
 
     @Test
-    void open_transactions_fill_it() {
+    void open_transactions_fill_the_gauge() {
         assertRisesEvenly(() -> broker.begin(LEAK, newProducerId(), events));
         assertNames("open transactions", "events");
-        assertEquals(broker.fixedBytes(), broker.jmx("TransactionBytes"));
+        assertEquals(broker.transactionBytes(), broker.jmx("TransactionBytes"));
     }
 
     @Test
@@ -78,12 +78,13 @@ class GaugeTest extends Simulation {
             broker.advance(MINUTE);
         });
         assertNames("transactional IDs", Coordinator.TOPIC);
-        assertEquals(broker.fixedBytes(), broker.jmx("TransactionalIdBytes"));
-        assertEquals(broker.fixedBytesAfterTakeover() - broker.fixedBytes(), broker.jmx("HeapFailoverBytes"));
+        assertEquals(broker.transactionBytes(), broker.jmx("TransactionalIdBytes"));
+        assertEquals(
+                broker.transactionBytesAfterFailover() - broker.transactionBytes(), broker.jmx("HeapFailoverBytes"));
     }
 
     @Test
-    void active_sensors_fill_it() {
+    void active_sensors_fill_the_gauge() {
         machine.sensors.bytesEach = 1_000;
         run(MINUTE, second -> atRate(second, 50 * 900, this::startWithNewClientId));
         assertEquals(2, broker.jmx("HeapStep"));
@@ -100,16 +101,16 @@ class GaugeTest extends Simulation {
     }
 
     @Test
-    void packing_alone_leaves_it_low_and_a_follower_names_no_client() {
+    void packing_alone_leaves_the_gauge_low_and_a_follower_names_no_client() {
         fill(events.get(0), 0, UNPACKED + 100);
         idle(MINUTE);
-        assertTrue(broker.jmx("PackedEntries") > 0 && gauge() <= 100 * held() / BUDGET, "gauge " + gauge());
+        assertTrue(broker.jmx("PackedEntries") > 0 && gauge() <= 100 * stateInEntries() / BUDGET, "gauge " + gauge());
         assertEquals("events", probe.diagnostics().topTopic());
         assertEquals("", probe.diagnostics().topClient());
     }
 
     @Test
-    void it_stays_while_a_job_pauses_and_follows_the_limit() {
+    void the_gauge_stays_while_a_job_pauses_and_follows_the_limit() {
         machine.transactionalIds = BUDGET * 9 / 10;
         idle(2 * DAY);
         assertEquals(45, gauge());

@@ -20,7 +20,7 @@ class LimitsTest {
     }
 
     @Test
-    void by_default_the_steps_come_at_one_two_and_two_and_a_half_budgets() {
+    void the_default_thresholds_are_one_two_and_two_and_a_half_budgets() {
         Limits limits = limits(6_144, "true");
         assertEquals(1_536 * MB, limits.budget());
         assertEquals(3_072 * MB, limits.refusalThreshold());
@@ -28,22 +28,22 @@ class LimitsTest {
     }
 
     @Test
-    void the_log_cleaners_buffer_leaves_a_small_heap_less_room() {
+    void the_log_cleaners_buffer_lowers_the_last_resort_of_a_small_heap() {
         assertTrue(Limits.of(256 * MB, 0.25, 128 * MB).lastResort() + 128 * MB < 256 * MB);
     }
 
     /** A follower that caught up had 45 MB in use beside its entries. */
     @Test
-    void the_last_resort_leaves_a_small_heap_room_to_replicate() {
+    void the_last_resort_leaves_a_small_heap_free_bytes_to_replicate() {
         for (long heapMb : new long[] {128, 192, 256, 512}) {
             Limits limits = limits(heapMb, "false");
-            long mostState = limits.lastResort() + limits.budget() / 4;
-            assertTrue(mostState + 45 * MB < 0.92 * heapMb * MB, heapMb + " MB: " + limits);
+            long maxState = limits.lastResort() + limits.budget() / 4;
+            assertTrue(maxState + 45 * MB < 0.92 * heapMb * MB, heapMb + " MB: " + limits);
         }
     }
 
     @Test
-    void the_steps_keep_their_order_for_any_heap() {
+    void the_thresholds_keep_their_order_for_any_heap() {
         Random random = new Random(36);
         for (int i = 0; i < 100_000; i++) {
             long heap = random.nextLong(32 * MB, 1L << 40);

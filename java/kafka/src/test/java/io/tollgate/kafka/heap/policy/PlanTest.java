@@ -12,7 +12,7 @@ import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** What docs/design.md says of the policy holds for drawn heaps, shares and censuses. */
+/** What docs/design.md says of the policy holds for drawn heaps, shares and usage snapshots. */
 class PlanTest {
     private static final int SEEDS = 3_000;
 
@@ -26,9 +26,10 @@ class PlanTest {
                     heapBytes,
                     random.nextInt(200 << 20));
             long budget = policy.limits().budget();
-            Amounts held = Amounts.from(kind -> anyPartOf(3 * budget, random));
+            Amounts current = Amounts.from(kind -> anyPartOf(3 * budget, random));
             int failover = 1 + random.nextInt(4);
-            Amounts expected = Amounts.from(kind -> held.of(kind) * (kind.remedy == Remedy.NONE ? failover : 1));
+            Amounts afterFailover =
+                    Amounts.from(kind -> current.of(kind) * (kind.remedy == Remedy.NONE ? failover : 1));
             long unpacks = anyPartOf(2 * budget / Limits.ENTRY_BYTES, random);
             long admitted = anyPartOf(budget, random);
             int replicas = 1 + random.nextInt(5);
@@ -37,8 +38,14 @@ class PlanTest {
                     Plan.of(
                             policy,
                             new UsageSnapshot(
-                                    held, expected, unpacks, admitted, replicas, random.nextBoolean(), isHeavy)),
-                    Plan.of(policy, new UsageSnapshot(held, held, unpacks, admitted, replicas, false, isHeavy)),
+                                    current,
+                                    afterFailover,
+                                    unpacks,
+                                    admitted,
+                                    replicas,
+                                    random.nextBoolean(),
+                                    isHeavy)),
+                    Plan.of(policy, new UsageSnapshot(current, current, unpacks, admitted, replicas, false, isHeavy)),
                     random);
         }
 
@@ -68,11 +75,11 @@ class PlanTest {
     }
 
     @Test
-    void no_estimate_moves_a_rung() {
+    void no_estimate_moves_an_eviction_tier() {
         forEachSeed(drawn -> assertEquals(drawn.exact.evictionTiers(), drawn.plan.evictionTiers()));
     }
 
-    /** The next census would carry that to the ladder. */
+    /** The next usage snapshot would carry that to the eviction tiers. */
     @Test
     void no_estimate_makes_a_transactional_producer_heavy() {
         forEachSeed(drawn -> {
@@ -99,26 +106,26 @@ class PlanTest {
     }
 
     @Test
-    void no_rung_begins_before_a_milder_one_or_below_an_eighth_of_the_budget() {
+    void no_eviction_tier_begins_before_a_milder_one_or_below_an_eighth_of_the_budget() {
         forEachSeed(drawn -> {
-            long least = drawn.limits().budget() / 8;
+            long min = drawn.limits().budget() / 8;
             for (EvictionTier tier : drawn.plan.evictionTiers()) {
-                SizeLimit room = tier.limit();
-                assertTrue(room.bytes() >= least, tier.toString());
-                assertTrue(room.target() < room.bytes() && room.bytes() < room.assistAbove(), tier.toString());
-                least = room.bytes();
+                SizeLimit limit = tier.limit();
+                assertTrue(limit.bytes() >= min, tier.toString());
+                assertTrue(limit.target() < limit.bytes() && limit.bytes() < limit.assistAbove(), tier.toString());
+                min = limit.bytes();
             }
         });
     }
 
     @Test
-    void active_entries_go_only_if_all_state_exceeds_the_last_resort() {
+    void active_entries_are_evicted_only_if_all_state_exceeds_the_last_resort() {
         forEachSeed(drawn -> assertTrue(drawn.plan.lastResortLimit().bytes() + drawn.transactionBytes()
                 >= drawn.limits().lastResort()));
     }
 
     @Test
-    void idle_entries_go_below_one_budget_only_if_refusals_are_near() {
+    void idle_entries_are_evicted_below_one_budget_only_if_refusals_are_near() {
         forEachSeed(drawn -> {
             long budget = drawn.limits().budget();
             long first = drawn.plan.idleLimit().bytes();

@@ -48,7 +48,7 @@ class RacksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"aaa", "abc", "abb", "abbb", "aabbc", "abccc", "aabbcc"})
-    void the_largest_failover_ends_between_steps_2_and_3(String racks) {
+    void the_largest_failover_ends_between_the_refusal_threshold_and_the_last_resort(String racks) {
         List<List<Integer>> assignments = place(racks);
         double[] afterFailover = new double[racks.length()];
         for (int id = 0; id < racks.length(); id++) {
@@ -57,8 +57,8 @@ class RacksTest {
             List<List<Integer>> led = ledBy(id, assignments);
             led.forEach(replicas -> afterFailover[replicas.get(1)] += budgets / led.size());
         }
-        double most = Arrays.stream(afterFailover).max().orElseThrow();
-        assertTrue(most >= 2 && most < 2.5, Arrays.toString(afterFailover) + " budgets");
+        double max = Arrays.stream(afterFailover).max().orElseThrow();
+        assertTrue(max >= 2 && max < 2.5, Arrays.toString(afterFailover) + " budgets");
     }
 
     /** As docs/heap.md says. Chance decides how the two split their partitions. */
@@ -95,10 +95,10 @@ class RacksTest {
                 }
             }
             while (broker.init(Sender.of("leak", 1), broker.newProducerId())) {
-                assertTrue(broker.fixedBytes() < FakeMachine.HEAP_BYTES, "nothing is refused");
+                assertTrue(broker.transactionBytes() < FakeMachine.HEAP_BYTES, "nothing is refused");
                 broker.advance(Simulation.SECOND);
             }
-            return (double) broker.fixedBytes() / Simulation.BUDGET_BYTES;
+            return (double) broker.transactionBytes() / Simulation.BUDGET_BYTES;
         }
     }
 }

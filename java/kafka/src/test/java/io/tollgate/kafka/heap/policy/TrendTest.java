@@ -27,7 +27,7 @@ class TrendTest {
 
     @ParameterizedTest(name = "{0}")
     @CsvFileSource(files = "../../tests/vectors/pace.csv", numLinesToSkip = 1)
-    void the_pace_is_that_of_the_tool(String name, long first, String series, double perHour) {
+    void the_rate_is_that_of_the_tool(String name, long first, String series, double perHour) {
         assertEquals(perHour, of(0, first, series).rate() * HOUR_MS, 0.5);
     }
 

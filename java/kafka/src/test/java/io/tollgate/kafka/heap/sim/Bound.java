@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The most producer state at any moment. It comes from the manual, so that no test allows more. */
+/** The maximum of producer state, in budgets. It comes from the manual, so no test allows more. */
 public final class Bound {
     private static final double PERCENT_OF_BUDGET = 25;
 

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * alike, so that tests can reckon in entries and need few of them.
  */
 public final class FakeLog implements ProducerState, ProducerMap.Owner, ProducerMap.Codec<PackedEntry> {
-    /** Of a packed entry, with its share of the index, rounded up. */
+    /** The size of a packed entry, with its share of the index, rounded up. */
     public static final int PACKED_BYTES = 39;
 
     private static final long FAR = 1L << 60;
@@ -42,7 +42,7 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     /** Null, or each entry that it has been given. A new replica would copy these. */
     public List<PackedEntry> records;
 
-    /** A packed entry takes up to so many times {@link #PACKED_BYTES}. */
+    /** A packed entry takes up to this multiple of {@link #PACKED_BYTES}. */
     int weight = 1;
     /** All entries that it has ever got. */
     public long added;
@@ -59,7 +59,7 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     /** Gets the bytes that each step of an eviction has freed. */
     LongConsumer afterStep = bytes -> {};
 
-    /** The budget of the latest start, and its object for this log. */
+    /** The budget of the latest startup, and its object for this log. */
     private HeapBudget budget;
 
     private TrackedLog tracked;

@@ -37,7 +37,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public long liveBytes;
     /** Null, or what the collector says however the heap changes. */
     public Reading staleReading;
-    /** What they take, in packed entries. */
+    /** The heap that transactional IDs take, in packed entries. */
     public volatile long transactionalIds;
     /** The partitions of the coordinators' topic that this broker leads. */
     public int coordinated = 1;
@@ -47,7 +47,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public long partitionBytes;
 
     public LongSupplier freeBytes = () -> Long.MAX_VALUE;
-    /** What other threads do while the budget's thread is between two slices. */
+    /** What other threads do while the background thread is between two slices. */
     public Runnable duringPause = () -> {};
 
     public volatile boolean isStarting;
@@ -110,8 +110,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
         duringPause.run();
     }
 
-    /** Does the work that waits for the background thread. */
-    public void runBackground() {
+    /** Does the work that waits for the file thread. */
+    public void runFileTasks() {
         while (!tasks.isEmpty()) {
             tasks.remove().run();
         }

@@ -49,7 +49,7 @@ public final class FakeSensors implements QuotaSensors {
     public void unwatch() {}
 
     @Override
-    public Swept removeIdle(int most, long wallMs) {
+    public Swept removeIdle(int max, long wallMs) {
         long removed = 0;
         for (Iterator<Long> used = usedMs.values().iterator(); used.hasNext() && wallMs - used.next() > WINDOW_MS; ) {
             used.remove();

@@ -1,11 +1,11 @@
 package io.tollgate.kafka.heap.sim;
 
 import static io.tollgate.kafka.heap.sim.FloodedBroker.FOLLOWED;
+import static io.tollgate.kafka.heap.sim.FloodedBroker.HEADROOM;
+import static io.tollgate.kafka.heap.sim.FloodedBroker.LAST_RESORT;
 import static io.tollgate.kafka.heap.sim.FloodedBroker.POOLS;
-import static io.tollgate.kafka.heap.sim.FloodedBroker.RESERVE;
+import static io.tollgate.kafka.heap.sim.FloodedBroker.REFUSAL_THRESHOLD;
 import static io.tollgate.kafka.heap.sim.FloodedBroker.STEPS_IN_WINDOW;
-import static io.tollgate.kafka.heap.sim.FloodedBroker.STEP_2;
-import static io.tollgate.kafka.heap.sim.FloodedBroker.STEP_3;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -29,18 +29,18 @@ import java.util.TreeMap;
  * fake logs, and asks {@link FloodExcuses} before it fails. Sizes without a unit are in budgets.
  */
 final class FloodChecks {
-    /** Unpacked entries, and what arrives until the budget's thread or a writer acts. */
-    private static final double BEYOND_STEP_3 = Bound.BUDGETS - STEP_3;
+    /** Unpacked entries, and what arrives until the background thread or a writer acts. */
+    private static final double BEYOND_LAST_RESORT = Bound.BUDGETS - LAST_RESORT;
 
     private static final double SENSORS = 0.5;
-    private static final double LEAST_SENSORS = 0.125;
-    private static final double LEAST_PACKED = 0.125;
-    /** Beside fixed state, step 1 begins so far below step 2. */
-    private static final double BEFORE_STEP_2 = 1.0 / 16;
+    private static final double MIN_SENSORS = 0.125;
+    private static final double MIN_PACKED = 0.125;
+    /** Beside transaction state, eviction begins this far below the refusal threshold. */
+    private static final double BEFORE_REFUSALS = 1.0 / 16;
     /** A topic with no more than this loses nothing by timestamps while fuller ones have more. */
     private static final double SMALL_TOPIC = 1.0 / 16;
-    /** A cut goes so far below its threshold. */
-    private static final double CUT_BELOW = 1.0 / 16;
+    /** An eviction stops this far below its limit. */
+    private static final double EVICTION_SLACK = 1.0 / 16;
     /** The plan follows each kind of state in steps of a 64th. */
     private static final double STALE = 3.0 / 64;
 
@@ -52,27 +52,27 @@ final class FloodChecks {
     private final SimulatedBroker broker;
     private final FloodExcuses excuses;
 
-    /** The records that each log has copied since the latest start. */
+    /** The records that each log has copied since the latest startup. */
     private final Map<FakeLog, List<PackedEntry>> copied = new HashMap<>();
 
     private final Queue<Write> active = new ArrayDeque<>();
 
-    /** When each topic last lost entries while it had more than an equal share of the room. */
-    private final Map<String, Long> cutAsFullTopicMs = new HashMap<>();
-    /** When entries last went while the state exceeded step 3. */
-    private long cutBeyondStep3Ms = Long.MIN_VALUE;
+    /** When each topic last lost entries while it had more than an equal share of the limit. */
+    private final Map<String, Long> evictedAsFullTopicMs = new HashMap<>();
+    /** When entries were last evicted while the state exceeded the last resort. */
+    private long evictedBeyondLastResortMs = Long.MIN_VALUE;
 
     /** The latest step in which a refusal had a cause. */
-    private long dangerStep = Long.MIN_VALUE;
+    private long refusalCauseStep = Long.MIN_VALUE;
 
-    /** The most fixed state in each step so far, in bytes. */
-    private final NavigableMap<Long, Long> fixedByStep = new TreeMap<>();
+    /** The maximum of the transaction state in each step so far, in bytes. */
+    private final NavigableMap<Long, Long> transactionBytesByStep = new TreeMap<>();
 
     private long forgottenBeforeStep;
     private long forgottenActive;
     private double peakBudgets;
 
-    // Since the latest start:
+    // Since the latest startup:
     private int linesBefore;
     private long forgottenBefore;
     private long observedRefusals;
@@ -98,7 +98,7 @@ final class FloodChecks {
 
     /** Checks the counters before a restart resets them. */
     void beforeRestart() {
-        checkCountersAndLines();
+        checkCountersAndLogMessages();
         linesBefore = flooded.lines.soFar().size();
         forgottenBefore = broker.forgotten();
         observedRefusals = 0;
@@ -127,8 +127,9 @@ final class FloodChecks {
     /** The end of the step would be too late: the next tick hides the peak. */
     private void checkThatTheCopyIsBounded() {
         double state = broker.stateBytes() / flooded.budgetBytes;
-        double most = Math.max(STEP_3, broker.fixedBytes() / flooded.budgetBytes + LEAST_PACKED) + BEYOND_STEP_3;
-        assertTrue(state <= most, "a copy has brought the state to " + state + " budgets");
+        double max = Math.max(LAST_RESORT, broker.transactionBytes() / flooded.budgetBytes + MIN_PACKED)
+                + BEYOND_LAST_RESORT;
+        assertTrue(state <= max, "a copy has brought the state to " + state + " budgets");
     }
 
     /** The quiet topic has lost an entry, so only small topics may have history left. */
@@ -145,23 +146,24 @@ final class FloodChecks {
                     .sum();
             assertTrue(
                     history <= flooded.quiet.get(0).added || ofTopic <= SMALL_TOPIC * flooded.budgetBytes,
-                    "a quiet topic pays for " + history + " entries of history");
+                    "a quiet topic loses entries beside " + history + " entries of history");
         });
     }
 
-    void noteDanger() {
-        fixedByStep.merge(flooded.step, broker.fixedBytes(), Math::max);
-        double refusalThreshold = flooded.isHeapFull() ? 1 : STEP_2;
-        if (broker.stateBytesAfterTakeover() >= (refusalThreshold - STALE) * flooded.budgetBytes
-                || flooded.sensors() >= LEAST_SENSORS) {
-            dangerStep = flooded.step;
+    /** Records the transaction state of this step, and whether a refusal would have a cause. */
+    void noteCauseOfRefusals() {
+        transactionBytesByStep.merge(flooded.step, broker.transactionBytes(), Math::max);
+        double refusalThreshold = flooded.isHeapFull() ? 1 : REFUSAL_THRESHOLD;
+        if (broker.stateBytesAfterFailover() >= (refusalThreshold - STALE) * flooded.budgetBytes
+                || flooded.sensors() >= MIN_SENSORS) {
+            refusalCauseStep = flooded.step;
         }
     }
 
-    /** Kafka may have ended some of the state since the budget's thread last counted it. */
+    /** Kafka may have ended some of the state since the background thread last counted it. */
     private void checkThatRefusalHasCause() {
-        noteDanger();
-        assertTrue(dangerStep >= flooded.step - flooded.stepsInTick(), "a refusal below step 2");
+        noteCauseOfRefusals();
+        assertTrue(refusalCauseStep >= flooded.step - flooded.stepsInTick(), "a refusal below the refusal threshold");
     }
 
     /** Nothing is forgotten while the packed entries fit into one budget. */
@@ -170,44 +172,44 @@ final class FloodChecks {
         forgottenBeforeStep += inStep;
         double packed = (flooded.entries() + inStep) * scenario.entryBytes() / flooded.budgetBytes;
         if (inStep > 0 && packed < 1 - STALE) {
-            double fixed = Collections.max(fixedByStep
+            double transactions = Collections.max(transactionBytesByStep
                             .tailMap(flooded.step - flooded.stepsInTick())
                             .values())
                     / flooded.budgetBytes;
-            double room = Math.max(LEAST_PACKED, STEP_2 - BEFORE_STEP_2 - fixed);
+            double limit = Math.max(MIN_PACKED, REFUSAL_THRESHOLD - BEFORE_REFUSALS - transactions);
             excuses.use(
-                    FloodExcuse.TRANSACTIONS_TAKE_THE_ROOM,
-                    packed >= room - STALE,
+                    FloodExcuse.TRANSACTIONS_DISPLACE_ENTRIES,
+                    packed >= limit - STALE,
                     "entries were forgotten at " + packed + " budgets");
         }
     }
 
-    void watchCuts(FakeLog log) {
-        log.afterStep = freedBytes -> noteCut(log.topic(), freedBytes);
+    void watchEvictions(FakeLog log) {
+        log.afterStep = freedBytes -> noteEviction(log.topic(), freedBytes);
     }
 
     /** Whatever its excuse, the last resort may act only at its threshold, and on a full topic. */
-    private void noteCut(String topic, long freedBytes) {
+    private void noteEviction(String topic, long freedBytes) {
         Map<String, Long> byTopic = new HashMap<>(Map.of(topic, freedBytes));
         broker.logs.forEach(log -> byTopic.merge(log.topic(), log.packedBytes(), Long::sum));
         byTopic.values().removeIf(bytes -> bytes == 0);
         long packed = byTopic.values().stream().mapToLong(Long::longValue).sum();
         // Only a tick notices that the coordinator has ended some state.
-        long fixed = fixedByStep.tailMap(flooded.step - flooded.stepsInTick()).values().stream()
-                .reduce(broker.fixedBytes(), Math::max);
-        long room = broker.probe().planner().policy().limits().lastResort() - fixed;
-        if (packed > room) {
-            cutBeyondStep3Ms = flooded.nowMs();
-            if (byTopic.getOrDefault(FOLLOWED, 0L) > (RESERVE - POOLS) * flooded.budgetBytes) {
+        long transactions = transactionBytesByStep.tailMap(flooded.step - flooded.stepsInTick()).values().stream()
+                .reduce(broker.transactionBytes(), Math::max);
+        long limit = broker.probe().planner().policy().limits().lastResort() - transactions;
+        if (packed > limit) {
+            evictedBeyondLastResortMs = flooded.nowMs();
+            if (byTopic.getOrDefault(FOLLOWED, 0L) > (HEADROOM - POOLS) * flooded.budgetBytes) {
                 excuses.allowLastResort(FloodExcuse.UNGUARDED_LEADER, flooded.nowMs());
             }
         }
-        if (byTopic.get(topic) > (room - CUT_BELOW * flooded.budgetBytes) / byTopic.size()) {
-            cutAsFullTopicMs.put(topic, flooded.nowMs());
+        if (byTopic.get(topic) > (limit - EVICTION_SLACK * flooded.budgetBytes) / byTopic.size()) {
+            evictedAsFullTopicMs.put(topic, flooded.nowMs());
         }
     }
 
-    /** An alert goes by it, also after a pause in which the step was only announced. */
+    /** An alert relies on HeapStep, also after a pause in which the step was only announced. */
     void checkThatTheStepWasTaken() {
         long shown = broker.probe().steps().highest();
         List<Long> done = List.of(
@@ -220,38 +222,40 @@ final class FloodChecks {
 
     void checkBounds() {
         double state = broker.stateBytes() / flooded.budgetBytes;
-        double fixed = broker.fixedBytes() / flooded.budgetBytes;
+        double transactions = broker.transactionBytes() / flooded.budgetBytes;
         double sensors = flooded.sensors();
-        peakBudgets = Math.max(peakBudgets, excuses.inheritedBytes() > STEP_2 * flooded.budgetBytes ? 0 : state);
-        if (fixed > STEP_3 || state > Bound.BUDGETS) {
-            boolean isInherited =
-                    fixed <= excuses.reserveBegins() + RESERVE && state <= fixed + LEAST_PACKED + BEYOND_STEP_3;
-            excuses.use(FloodExcuse.INHERITED_STATE_BEYOND_STEP_3, isInherited, "the state has " + state + " budgets");
+        peakBudgets =
+                Math.max(peakBudgets, excuses.inheritedBytes() > REFUSAL_THRESHOLD * flooded.budgetBytes ? 0 : state);
+        if (transactions > LAST_RESORT || state > Bound.BUDGETS) {
+            boolean isInherited = transactions <= excuses.headroomBegins() + HEADROOM
+                    && state <= transactions + MIN_PACKED + BEYOND_LAST_RESORT;
+            excuses.use(
+                    FloodExcuse.INHERITED_STATE_BEYOND_LAST_RESORT, isInherited, "the state has " + state + " budgets");
         }
-        if (sensors > SENSORS + RESERVE) {
+        if (sensors > SENSORS + HEADROOM) {
             boolean areInherited = flooded.nowMs() <= excuses.lostControlMs() + 2 * FakeSensors.WINDOW_MS;
             excuses.use(FloodExcuse.INHERITED_SENSORS, areInherited, "the sensors have " + sensors + " budgets");
         }
         checkThatFailoverFits();
     }
 
-    void checkThatTheTickHasCut() {
+    void checkThatTheTickHasEvicted() {
         double packed = broker.logs.stream().mapToLong(FakeLog::packedBytes).sum() / flooded.budgetBytes;
-        double room = Math.max(LEAST_PACKED, STEP_3 - broker.fixedBytes() / flooded.budgetBytes);
-        assertTrue(packed <= room, "a tick has left " + packed + " budgets packed, with room for " + room);
+        double limit = Math.max(MIN_PACKED, LAST_RESORT - broker.transactionBytes() / flooded.budgetBytes);
+        assertTrue(packed <= limit, "a tick has left " + packed + " budgets packed, with a limit of " + limit);
     }
 
-    /** A lone broker loads what each coordinator has admitted from its part of the reserve. */
+    /** A lone broker loads what each coordinator has admitted from its part of the headroom. */
     private void checkThatFailoverFits() {
-        double fixed = broker.fixedBytesAfterTakeover() / flooded.budgetBytes;
-        if (fixed > excuses.reserveBegins() + RESERVE) {
-            double reserves = RESERVE * scenario.onLoneBroker() / scenario.maxReplicas();
+        double transactions = broker.transactionBytesAfterFailover() / flooded.budgetBytes;
+        if (transactions > excuses.headroomBegins() + HEADROOM) {
+            double headrooms = HEADROOM * scenario.onLoneBroker() / scenario.maxReplicas();
             excuses.use(
                     FloodExcuse.VERY_UNEVEN_RACKS,
-                    fixed <= excuses.reserveBegins() + reserves,
-                    "a failover would bring " + fixed + " budgets");
-        } else if (fixed > STEP_3) {
-            excuses.needed.add(FloodExcuse.INHERITED_STATE_BEYOND_STEP_3);
+                    transactions <= excuses.headroomBegins() + headrooms,
+                    "a failover would bring " + transactions + " budgets");
+        } else if (transactions > LAST_RESORT) {
+            excuses.needed.add(FloodExcuse.INHERITED_STATE_BEYOND_LAST_RESORT);
         }
     }
 
@@ -262,16 +266,18 @@ final class FloodChecks {
             Write write = active.remove();
             if (write.idleMs > flooded.nowMs() && !write.log.has(write.producerId)) {
                 forgottenActive++;
-                assertTrue(cutBeyondStep3Ms >= write.timeMs, "an active entry was forgotten below step 3");
                 assertTrue(
-                        cutAsFullTopicMs.getOrDefault(write.log.topic(), Long.MIN_VALUE) >= write.timeMs,
+                        evictedBeyondLastResortMs >= write.timeMs,
+                        "an active entry was forgotten below the last resort");
+                assertTrue(
+                        evictedAsFullTopicMs.getOrDefault(write.log.topic(), Long.MIN_VALUE) >= write.timeMs,
                         "a small topic has lost an active entry");
                 excuses.useForActiveEntry(write.timeMs);
             }
         }
     }
 
-    void checkCountersAndLines() {
+    void checkCountersAndLogMessages() {
         long forgotten = broker.forgotten() - forgottenBefore;
         long early = broker.jmx("ForgottenEarly");
         assertEquals(broker.refused() + observedRefusals, broker.jmx("HeapRefusals"), "HeapRefusals");
@@ -279,10 +285,10 @@ final class FloodChecks {
         assertEquals(forgotten, broker.jmx("Forgotten"), "Forgotten");
         assertTrue(early > 0 || forgottenActive == 0 || linesBefore > 0, "ForgottenEarly");
         assertTrue(early == 0 || excuses.hasAllowedLastResort(), "the last resort has no cause");
-        assertEquals(broker.refused() > 0, count("Tollgate refuses new producers") > 0, "a line about refusals");
-        assertEquals(early > 0, count("Tollgate forgets active") > 0, "a line about the last resort");
-        assertEquals(forgotten > 0, count("Tollgate forgets") > 0, "a line about forgetting");
-        assertTrue(forgotten > early || count("Tollgate forgets idle") == 0, "a line about idle producers");
+        assertEquals(broker.refused() > 0, count("Tollgate refuses new producers") > 0, "a log message about refusals");
+        assertEquals(early > 0, count("Tollgate forgets active") > 0, "a log message about the last resort");
+        assertEquals(forgotten > 0, count("Tollgate forgets") > 0, "a log message about forgetting");
+        assertTrue(forgotten > early || count("Tollgate forgets idle") == 0, "a log message about idle producers");
         assertEquals(0, broker.jmx("Faults"), "Faults");
     }
 

@@ -19,7 +19,7 @@ import java.util.TreeMap;
  * replicas and changed settings. It tells {@link FloodExcuses} of each event that excuses harm.
  */
 final class FloodEvents {
-    /** A reassigned topic has leaked for so long. */
+    /** A reassigned topic has leaked for this many windows. */
     private static final int HISTORY_WINDOWS = 90;
 
     private static final String SHARE = "producer.id.quota.heap.share";
@@ -75,10 +75,10 @@ final class FloodEvents {
     private void happen(Event event) {
         switch (event.change()) {
             case LEADER_MOVE -> broker.moveLeaders();
-            case TAKEOVER -> {
-                broker.takeOver();
-                checks.noteDanger();
-                excuses.allowLastResortInDanger();
+            case FAILOVER -> {
+                broker.failOver();
+                checks.noteCauseOfRefusals();
+                excuses.allowLastResortAboveRefusalThreshold();
                 broker.advance(BudgetProbe.BUSY_TICK_MS);
             }
             case RESTART -> {
@@ -101,7 +101,7 @@ final class FloodEvents {
             case LONGER_IDLE_TIME -> {
                 flooded.minIdleMs = scenario.ms(random.nextDouble(1, 1.5));
                 flooded.change(MIN_IDLE, flooded.minIdleMs);
-                excuses.allowLastResortInDanger();
+                excuses.allowLastResortAboveRefusalThreshold();
             }
             case PAUSE -> {
                 pausedUntil = flooded.step + 1 + random.nextInt(STEPS_IN_WINDOW / 4);
@@ -114,11 +114,11 @@ final class FloodEvents {
     private void crash() {
         excuses.loseControl();
         checks.checkThatForgettingHasCause();
-        excuses.allowLastResortInDanger(forgottenButActive());
+        excuses.allowLastResortAboveRefusalThreshold(forgottenButActive());
         restart(broker::crash);
     }
 
-    /** They went at the last resort, or by a guess, or before the idle time was raised. */
+    /** Counts active entries evicted at the last resort, by a guess, or at a shorter idle time. */
     private long forgottenButActive() {
         Map.Entry<Long, Map<FakeLog, Long>> idle = endOffsets.floorEntry(flooded.nowMs() - flooded.minIdleMs);
         long count = 0;
@@ -142,7 +142,7 @@ final class FloodEvents {
         int producers = (int) (random.nextDouble(0.5, 4) * scenario.budgetEntries() / partitions);
         for (int partition = 0; partition < partitions; partition++) {
             FakeLog log = broker.addPartition("moved", 1).get(0);
-            checks.watchCuts(log);
+            checks.watchEvictions(log);
             log.replicas = 0;
             log.records = new ArrayList<>();
             checks.catchUp(log, broker.history(producers, scenario.ms(HISTORY_WINDOWS), scenario.weight()));

@@ -1,24 +1,24 @@
 package io.tollgate.kafka.heap.sim;
 
 /**
- * The limits that docs/heap.md states for its promises. A {@link FloodRun} needs an excuse if the
- * plain promise fails within such a limit. An excuse that becomes common may hide a fault.
+ * The limits that docs/heap.md states for its promises. A {@link FloodRun} needs an excuse if a
+ * promise fails within such a limit. An excuse that becomes common may hide a fault.
  */
 enum FloodExcuse {
     // Entries were forgotten below one budget:
-    TRANSACTIONS_TAKE_THE_ROOM(11),
+    TRANSACTIONS_DISPLACE_ENTRIES(11),
 
     // An active entry was forgotten:
     UNGUARDED_LEADER(6),
-    BEYOND_STEP_2_AFTER_A_CHANGE(7),
-    INHERITED_STATE_IN_RESERVE(0.3),
+    BEYOND_REFUSAL_THRESHOLD_AFTER_A_CHANGE(7),
+    INHERITED_STATE_IN_HEADROOM(0.3),
 
     // There was too much state:
-    INHERITED_STATE_BEYOND_STEP_3(5),
+    INHERITED_STATE_BEYOND_LAST_RESORT(5),
     INHERITED_SENSORS(0.5),
     VERY_UNEVEN_RACKS(0.5),
 
-    // A bystander was refused:
+    // A light client was refused:
     MANY_ADDRESSES(2.5),
     JOB_IS_LARGE_FOR_THE_BUDGET(0.8);
 

@@ -1,8 +1,8 @@
 package io.tollgate.kafka.heap.sim;
 
+import static io.tollgate.kafka.heap.sim.FloodedBroker.LAST_RESORT;
 import static io.tollgate.kafka.heap.sim.FloodedBroker.POOLS;
-import static io.tollgate.kafka.heap.sim.FloodedBroker.STEP_2;
-import static io.tollgate.kafka.heap.sim.FloodedBroker.STEP_3;
+import static io.tollgate.kafka.heap.sim.FloodedBroker.REFUSAL_THRESHOLD;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.EnumMap;
@@ -63,27 +63,28 @@ final class FloodExcuses {
     /** The broker finds state that it has not admitted, or no longer knows for whom. */
     void loseControl() {
         lostControlMs = flooded.nowMs();
-        inheritedBytes = Math.max(inheritedBytes, broker.fixedBytesAfterTakeover());
-        allowLastResortInDanger();
+        inheritedBytes = Math.max(inheritedBytes, broker.transactionBytesAfterFailover());
+        allowLastResortAboveRefusalThreshold();
         broker.advance(0);
     }
 
-    /** Only if the state is beyond step 2 now, and only until today's entries are idle. */
-    void allowLastResortInDanger() {
-        allowLastResortInDanger(0);
+    /** If the state exceeds the refusal threshold, allows the last resort until it is idle. */
+    void allowLastResortAboveRefusalThreshold() {
+        allowLastResortAboveRefusalThreshold(0);
     }
 
-    void allowLastResortInDanger(long furtherEntries) {
-        if ((flooded.entries() + furtherEntries) * scenario.entryBytes() + broker.fixedBytes()
-                > STEP_2 * flooded.budgetBytes) {
-            allowLastResort(FloodExcuse.BEYOND_STEP_2_AFTER_A_CHANGE, flooded.nowMs() + flooded.minIdleMs * 5 / 4);
+    void allowLastResortAboveRefusalThreshold(long furtherEntries) {
+        if ((flooded.entries() + furtherEntries) * scenario.entryBytes() + broker.transactionBytes()
+                > REFUSAL_THRESHOLD * flooded.budgetBytes) {
+            allowLastResort(
+                    FloodExcuse.BEYOND_REFUSAL_THRESHOLD_AFTER_A_CHANGE, flooded.nowMs() + flooded.minIdleMs * 5 / 4);
         }
     }
 
-    /** Fixed state that this broker has not admitted stays in the reserve until Kafka ends it. */
-    void allowLastResortInInheritedReserve() {
-        if (Math.min(inheritedBytes, broker.fixedBytes()) > (STEP_3 - POOLS) * flooded.budgetBytes) {
-            allowLastResort(FloodExcuse.INHERITED_STATE_IN_RESERVE, flooded.nowMs());
+    /** Transaction state that this broker has not admitted takes headroom until Kafka ends it. */
+    void allowLastResortInInheritedHeadroom() {
+        if (Math.min(inheritedBytes, broker.transactionBytes()) > (LAST_RESORT - POOLS) * flooded.budgetBytes) {
+            allowLastResort(FloodExcuse.INHERITED_STATE_IN_HEADROOM, flooded.nowMs());
         }
     }
 
@@ -91,8 +92,8 @@ final class FloodExcuses {
         lastResortUntilMs.merge(excuse, untilMs, Math::max);
     }
 
-    /** In budgets. What this broker admits comes on top of what it has inherited. */
-    double reserveBegins() {
-        return Math.max(STEP_2, inheritedBytes / flooded.budgetBytes);
+    /** Returns where the headroom begins, in budgets. Inherited state can move that up. */
+    double headroomBegins() {
+        return Math.max(REFUSAL_THRESHOLD, inheritedBytes / flooded.budgetBytes);
     }
 }

@@ -48,7 +48,7 @@ final class FloodRun implements AutoCloseable {
         events = new FloodEvents(flooded, random, excuses, checks);
         lightClients = new LightClients(flooded, flooders, excuses);
         addFloods();
-        broker.logs.forEach(checks::watchCuts);
+        broker.logs.forEach(checks::watchEvictions);
         if (scenario.has(Change.REPLACEMENT)) {
             broker.logs.forEach(log -> log.records = new ArrayList<>());
         }
@@ -90,16 +90,16 @@ final class FloodRun implements AutoCloseable {
                 sendRequests();
                 checks.checkBounds();
                 checks.checkThatTheStepWasTaken();
-                excuses.allowLastResortInInheritedReserve();
+                excuses.allowLastResortInInheritedHeadroom();
                 broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
-                checks.checkThatTheTickHasCut();
+                checks.checkThatTheTickHasEvicted();
             }
             checks.checkThatForgettingHasCause();
             checks.checkOrderOfHarm(flooded.nowMs());
         }
         checks.checkOrderOfHarm(Long.MAX_VALUE);
         letEntriesBecomeIdle();
-        checks.checkCountersAndLines();
+        checks.checkCountersAndLogMessages();
         Outcome outcome = new Outcome(
                 checks.peakBudgets(),
                 broker.refused(),
@@ -114,7 +114,7 @@ final class FloodRun implements AutoCloseable {
     /** Most floods keep over a budget active. Only their end shows where forgetting stops. */
     private void letEntriesBecomeIdle() {
         for (long endMs = flooded.nowMs() + flooded.minIdleMs; flooded.nowMs() < endMs; flooded.step++) {
-            checks.noteDanger();
+            checks.noteCauseOfRefusals();
             broker.advance(flooded.minIdleMs / 16);
             checks.checkThatForgettingHasCause();
         }
@@ -125,16 +125,16 @@ final class FloodRun implements AutoCloseable {
             flooder.send((double) flooded.step / STEPS_IN_WINDOW, (double) (flooded.step + 1) / STEPS_IN_WINDOW);
         }
         lightClients.send();
-        checks.noteDanger();
+        checks.noteCauseOfRefusals();
     }
 
     /** For the message of a failure. */
     String moment() {
-        return "in window %.2f, with %.2f budgets packed and %.2f that cannot go"
+        return "in window %.2f, with %.2f budgets packed and %.2f of transaction state"
                 .formatted(
                         (double) flooded.nowMs() / scenario.windowMs(),
                         broker.probe().usage().packed() / flooded.budgetBytes,
-                        broker.fixedBytes() / flooded.budgetBytes);
+                        broker.transactionBytes() / flooded.budgetBytes);
     }
 
     @Override

@@ -17,11 +17,11 @@ final class FloodedBroker implements AutoCloseable {
     static final int STEPS_IN_WINDOW = 64;
 
     // The thresholds of docs/heap.md, in budgets:
-    static final double STEP_2 = 2;
-    static final double STEP_3 = 2.5;
-    static final double RESERVE = STEP_3 - STEP_2;
-    /** The part of the reserve that clients get. */
-    static final double POOLS = RESERVE * 9 / 10;
+    static final double REFUSAL_THRESHOLD = 2;
+    static final double LAST_RESORT = 2.5;
+    static final double HEADROOM = LAST_RESORT - REFUSAL_THRESHOLD;
+    /** The part of the headroom that clients get. */
+    static final double POOLS = HEADROOM * 9 / 10;
 
     /** The topic whose leader lacks the agent, so that nobody refuses its flood. */
     static final String FOLLOWED = "followed";
@@ -49,7 +49,7 @@ final class FloodedBroker implements AutoCloseable {
             broker.useDisk();
         }
         broker.lag = scenario.lag();
-        broker.fetchedDuringCut = scenario.fetchedDuringCut();
+        broker.fetchedDuringEviction = scenario.fetchedDuringEviction();
         quiet = broker.addPartition("quiet", 1);
         broker.addPartition(Coordinator.TOPIC, scenario.coordinators());
         if (scenario.onLoneBroker() > 0) {
@@ -79,6 +79,7 @@ final class FloodedBroker implements AutoCloseable {
         return isHeapFull() ? budgetBytes / 2 : budgetBytes;
     }
 
+    /** Returns the size of the sensors, in budgets. */
     double sensors() {
         return (double) broker.machine.sensors.count() * broker.machine.sensors.bytesEach / budgetBytes;
     }

@@ -21,7 +21,7 @@ final class ForecastRun implements AutoCloseable {
     private static final int STEPS = 300;
     private static final long MINUTE = 60_000;
     private static final long HOUR = 60 * MINUTE;
-    /** Kafka looks for expired entries so often. */
+    /** The interval at which Kafka looks for expired entries. */
     private static final long CHECK_MS = 10 * MINUTE;
     /** Of the way to the step. */
     private static final double BURST = 0.1;
@@ -47,7 +47,7 @@ final class ForecastRun implements AutoCloseable {
     enum Event {
         NONE,
         RESTART,
-        TAKEOVER,
+        FAILOVER,
         BURST
     }
 
@@ -133,7 +133,7 @@ final class ForecastRun implements AutoCloseable {
         assertEquals(drawn.level > 1, broker.jmx("HeapStep") > 0, "whether a step has begun");
         if (drawn.level > 1) {
             checkTimes(broker.machine.nowMs);
-            checkLines();
+            checkLogMessages();
         } else {
             assertEquals(List.of(), warnings());
             assertEquals(List.of(), readings.stream().filter(it -> it.inMs >= 0).toList());
@@ -161,7 +161,7 @@ final class ForecastRun implements AutoCloseable {
         switch (drawn.event) {
             case NONE -> {}
             case RESTART -> broker.restart();
-            case TAKEOVER -> broker.takeOver();
+            case FAILOVER -> broker.failOver();
             case BURST -> send((long) (BURST * producersToThreshold()));
         }
     }
@@ -209,18 +209,20 @@ final class ForecastRun implements AutoCloseable {
         }
     }
 
-    /** Each start writes at most one line for each mark that the forecast has passed. */
-    private void checkLines() {
+    /** Each startup logs at most one warning for each horizon that the forecast has passed. */
+    private void checkLogMessages() {
         List<String> warnings = warnings().stream()
                 .filter(line -> line.contains(drawn.habit.harm))
                 .toList();
-        long marks = readings.stream()
+        long horizons = readings.stream()
                 .filter(it -> it.inMs >= 0 && it.inMs < 72 * HOUR)
                 .map(it -> it.inMs < HOUR ? 3 : it.inMs < 24 * HOUR ? 2 : 1)
                 .distinct()
                 .count();
-        int starts = drawn.event == Event.RESTART ? 2 : 1;
-        assertTrue(warnings.size() >= 1 && warnings.size() <= starts * marks, warnings + " for " + marks + " marks");
+        int startups = drawn.event == Event.RESTART ? 2 : 1;
+        assertTrue(
+                warnings.size() >= 1 && warnings.size() <= startups * horizons,
+                warnings + " for " + horizons + " horizons");
         String last = warnings.get(warnings.size() - 1);
         String beginning = drawn.mode.equals("pack") ? "expects that mode enforce would " : "expects to ";
         for (String part : List.of(beginning + drawn.habit.harm, "user leak", "orders-sink", drawn.habit.cure)) {

@@ -13,12 +13,12 @@ import java.util.List;
 final class LightClients {
     /** The ID of a producer that keeps writing. */
     private static final long STEADY = 7;
-    /** The same for one that keeps committing transactions. */
+    /** The ID of a producer that keeps committing transactions. */
     private static final long COMMITTER = 8;
 
-    /** A client adds little with at most this much in a window, divided by the replicas. */
-    private static final double LITTLE = 1.0 / 300;
-    /** A new transactional ID and one transaction are charged with less than so many bytes. */
+    /** The budgets that a light client may add in a window, divided by the replicas. */
+    private static final double LIGHT = 1.0 / 300;
+    /** A new transactional ID and one transaction are charged fewer bytes than this. */
     private static final int JOB_BYTES = 2_000;
 
     /**
@@ -27,7 +27,7 @@ final class LightClients {
      */
     private static final int FEW_ADDRESSES = 20;
 
-    /** Its transactional ID, and its transaction in two windows that overlap. */
+    /** The committer's transactional ID, and its transaction in two windows that overlap. */
     static final int COMMITTER_BYTES = 1_700;
 
     private final FloodedBroker flooded;
@@ -51,7 +51,7 @@ final class LightClients {
         assertTrue(broker.init(Sender.of("committer", 1), COMMITTER));
     }
 
-    /** A client that adds little is never refused, unless it shares a flood's user and address. */
+    /** A light client is never refused, unless it shares a flood's user and address. */
     void send() {
         long step = flooded.step;
         if (step % (STEPS_IN_WINDOW / 4) == 0) {
@@ -61,8 +61,8 @@ final class LightClients {
         if (step % (STEPS_IN_WINDOW / 16) == 0) {
             commitAgain();
         }
-        // Each of the others comes once. One entry is always little.
-        double little = LITTLE * flooded.budgetOfPools() / scenario.maxReplicas();
+        // Each of the others comes once. A client with one entry is always light.
+        double lightBytes = LIGHT * flooded.budgetOfPools() / scenario.maxReplicas();
         if (step % (STEPS_IN_WINDOW / 2) == 1) {
             Sender neighbour = Sender.of("neighbour-" + step, 1);
             assertTrue(broker.produce(neighbour, broker.newProducerId(), quiet), "another user is refused");
@@ -71,7 +71,7 @@ final class LightClients {
                 excuses.use(FloodExcuse.MANY_ADDRESSES, hasLeakWithChangingAddresses(), "another address is refused");
             }
         }
-        if (step % STEPS_IN_WINDOW == scenario.budgetEntries() % STEPS_IN_WINDOW && JOB_BYTES <= little) {
+        if (step % STEPS_IN_WINDOW == scenario.budgetEntries() % STEPS_IN_WINDOW && JOB_BYTES <= lightBytes) {
             Sender job = Sender.of("job-" + step, 1);
             long producerId = broker.newProducerId();
             assertTrue(broker.init(job, producerId), "another user's transactional ID is refused");
@@ -94,7 +94,7 @@ final class LightClients {
         boolean passes = broker.begin(Sender.of("committer", 1), COMMITTER, quiet);
         broker.commit(COMMITTER, quiet);
         if (!passes) {
-            boolean isLarge = !scenario.isLittle(COMMITTER_BYTES, flooded.budgetOfPools());
+            boolean isLarge = !scenario.isLight(COMMITTER_BYTES, flooded.budgetOfPools());
             excuses.use(FloodExcuse.JOB_IS_LARGE_FOR_THE_BUDGET, isLarge, "a job that keeps committing is refused");
         }
     }

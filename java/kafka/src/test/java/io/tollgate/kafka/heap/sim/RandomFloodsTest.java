@@ -36,7 +36,7 @@ class RandomFloodsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void the_state_is_bounded_harm_comes_in_order_and_bystanders_pass(long seed) {
+    void the_state_is_bounded_harm_comes_in_order_and_light_clients_pass(long seed) {
         EXCUSES.add(run(seed).excuses());
     }
 
@@ -100,7 +100,7 @@ class RandomFloodsTest {
     void most_floods_have_a_budget_in_which_a_job_must_keep_committing() {
         long count = LongStream.rangeClosed(1, 50)
                 .mapToObj(seed -> Scenario.draw(Simulation.randomOf(seed)))
-                .filter(scenario -> scenario.isLittle(LightClients.COMMITTER_BYTES, scenario.budgetBytes()))
+                .filter(scenario -> scenario.isLight(LightClients.COMMITTER_BYTES, scenario.budgetBytes()))
                 .count();
         assertTrue(count > 25, count + " of 50");
     }

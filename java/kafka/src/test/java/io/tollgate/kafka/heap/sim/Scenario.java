@@ -8,14 +8,14 @@ import java.util.stream.IntStream;
 
 /**
  * A broker, its floods, and what else happens to it. A seed draws all of it. Times are in windows,
- * and a window is the least idle time at the start.
+ * and a window is the idle time that is set at first.
  *
- * @param budgetEntries so many packed entries fill the budget
+ * @param budgetEntries the number of packed entries that fill the budget
  * @param weight see {@link FakeLog#weight}
  * @param coordinators the replicas of the coordinators' topic
  * @param onLoneBroker 0 with even racks; otherwise see {@link SimulatedBroker#addLoneBroker}
  * @param lag see {@link SimulatedBroker#lag}
- * @param fetchedDuringCut see {@link SimulatedBroker#fetchedDuringCut}
+ * @param fetchedDuringEviction see {@link SimulatedBroker#fetchedDuringEviction}
  */
 record Scenario(
         int budgetEntries,
@@ -27,7 +27,7 @@ record Scenario(
         int coordinators,
         int onLoneBroker,
         int lag,
-        int fetchedDuringCut,
+        int fetchedDuringEviction,
         List<Topic> topics,
         List<Flood> floods,
         List<Event> events) {
@@ -64,7 +64,7 @@ record Scenario(
 
     enum Change {
         LEADER_MOVE,
-        TAKEOVER,
+        FAILOVER,
         /** A clean stop, or a crash after which Kafka replays all logs. */
         RESTART,
         SMALLER_SHARE,
@@ -83,7 +83,7 @@ record Scenario(
 
     /**
      * @param budgets in each window, if nobody is refused
-     * @param width each producer writes to so many partitions
+     * @param width the number of partitions that each producer writes to
      * @param addresses of each user at one time
      * @param deployments each has new addresses
      */
@@ -118,7 +118,7 @@ record Scenario(
                 events.add(new Event(change, random.nextDouble(WINDOWS)));
             }
         }
-        // Only in a large budget is a whole transaction little. But such a run takes much longer.
+        // Only in a large budget is a client with a transaction light. But such a run is slow.
         boolean isLarge = random.nextInt(16) == 0;
         int coordinators = 1 + random.nextInt(3);
         boolean hasUnevenRacks = coordinators > 1 && random.nextBoolean();
@@ -174,10 +174,10 @@ record Scenario(
     }
 
     /**
-     * Whether a user that holds so much has to pass beside these floods. Users share a tenth of a
+     * Whether a user that holds these bytes has to pass beside the floods. Users share a tenth of a
      * budget, divided by the replicas. One alone gets a seventh of that, and each further one less.
      */
-    boolean isLittle(long bytes, double budgetBytes) {
+    boolean isLight(long bytes, double budgetBytes) {
         int floodingUsers = floods.stream().mapToInt(Flood::users).sum();
         return bytes <= budgetBytes / 10 / maxReplicas() / (7 + floodingUsers);
     }

@@ -35,7 +35,7 @@ import javax.management.ObjectName;
  * own guard and budget. Each method for a request returns whether it passed.
  */
 public final class SimulatedBroker implements AutoCloseable {
-    /** A transactional ID takes as much as so many of {@link FakeLog#PACKED_BYTES}. */
+    /** The size of a transactional ID, as a multiple of {@link FakeLog#PACKED_BYTES}. */
     static final int ENTRIES_FOR_ID = 11;
 
     private record Due(long timeMs, Runnable action) {}
@@ -46,10 +46,10 @@ public final class SimulatedBroker implements AutoCloseable {
     /** Null until {@link #useDisk}. */
     public FakeDisk disk;
 
-    /** The agent's threads get a processor after so many requests, and when time passes. */
+    /** The agent's threads get a processor after this number of requests, and when time passes. */
     public int lag = Integer.MAX_VALUE;
-    /** A fetcher appends so many batches after each slice that the budget's thread forgets. */
-    public int fetchedDuringCut;
+    /** The batches that a fetcher appends after each slice that the background thread evicts. */
+    public int fetchedDuringEviction;
     /** Runs after each such group of batches. */
     Runnable afterArrivals = () -> {};
     /** The time of the records that clients write, as an offset from the broker's. */
@@ -72,7 +72,7 @@ public final class SimulatedBroker implements AutoCloseable {
     private final Queue<Due> expiries = new ArrayDeque<>();
     private Settings settings;
     private Guard guard;
-    /** The coordinator has taken over from so many, itself included. */
+    /** The number of coordinators whose state this one holds, itself included. */
     private int coordinators = 1;
 
     private long nextProducerId = 1_000_000;
@@ -102,7 +102,7 @@ public final class SimulatedBroker implements AutoCloseable {
         return new BudgetProbe(budget);
     }
 
-    /** Gives each later log a directory, and lets the agent's background thread run. */
+    /** Gives each later log a directory, and lets the agent's file thread run. */
     public void useDisk() {
         disk = new FakeDisk();
     }
@@ -162,12 +162,12 @@ public final class SimulatedBroker implements AutoCloseable {
         }
     }
 
-    /** A fetcher appends so many batches. It does not wait for the end of a tick. */
+    /** A fetcher appends this number of batches. It does not wait for the end of a tick. */
     public void fetch(int batches, Runnable append) {
         Queue<Runnable> left = new ArrayDeque<>(Collections.nCopies(batches, append));
         while (!left.isEmpty()) {
             if (++received % lag == 0) {
-                tickWithArrivals(() -> runFirst(fetchedDuringCut, left));
+                tickWithArrivals(() -> runFirst(fetchedDuringEviction, left));
             }
             runFirst(1, left);
         }
@@ -179,11 +179,11 @@ public final class SimulatedBroker implements AutoCloseable {
         }
     }
 
-    /** @param arrivals runs after each slice that the budget's thread forgets */
+    /** @param arrivals runs after each slice that the background thread evicts */
     public void tickWithArrivals(Runnable arrivals) {
         AtomicLong seen = new AtomicLong(forgotten());
         machine.duringPause = () -> {
-            // A fetcher that helps pauses, too, but cannot append meanwhile.
+            // A fetcher that assists pauses, too, but cannot append meanwhile.
             boolean isFetcher = logs.stream().anyMatch(Thread::holdsLock);
             if (!isFetcher && forgotten() > seen.get()) {
                 arrivals.run();
@@ -200,7 +200,7 @@ public final class SimulatedBroker implements AutoCloseable {
         return logs.stream().mapToLong(log -> log.added - log.entries()).sum();
     }
 
-    /** The records of so many new producers, evenly spread over a time that has just ended. */
+    /** Returns the records of new producers, evenly spread over a time that has just ended. */
     public List<PackedEntry> history(int producers, long spanMs, int weight) {
         FakeLog leader = new FakeLog("leader", 0);
         leader.weight = weight;
@@ -236,7 +236,7 @@ public final class SimulatedBroker implements AutoCloseable {
     }
 
     /**
-     * Another broker stands alone in its rack. It is next in line for all of so many coordinators,
+     * Another broker stands alone in its rack. It is next in line for all the given coordinators,
      * which include itself and this one. They are all alike.
      */
     void addLoneBroker(int allCoordinators) {
@@ -260,8 +260,8 @@ public final class SimulatedBroker implements AutoCloseable {
     }
 
     /** The coordinator loads the state of those for which it is next in line. They are like it. */
-    void takeOver() {
-        coordinators = coordinatorsAfterTakeover();
+    void failOver() {
+        coordinators = coordinatorsAfterFailover();
         machine.coordinated = coordinators;
         machine.transactionalIds *= coordinators;
         machine.partitionBytes *= coordinators;
@@ -277,7 +277,7 @@ public final class SimulatedBroker implements AutoCloseable {
         }
         machine.tickIfDue();
         if (disk != null) {
-            machine.runBackground();
+            machine.runFileTasks();
         }
     }
 
@@ -418,7 +418,7 @@ public final class SimulatedBroker implements AutoCloseable {
         }
     }
 
-    /** Since the latest start. */
+    /** Returns the number of refused requests since the latest startup. */
     public long refused() {
         return requests.refused;
     }
@@ -442,8 +442,8 @@ public final class SimulatedBroker implements AutoCloseable {
         return bytes;
     }
 
-    /** The part of that which can be neither packed nor forgotten. */
-    public long fixedBytes() {
+    /** Returns the bytes of transaction state, which can be neither packed nor evicted. */
+    public long transactionBytes() {
         long bytes = coordinatorBytes();
         for (FakeLog log : logs) {
             bytes += Size.of(log).transactionBytes();
@@ -451,17 +451,17 @@ public final class SimulatedBroker implements AutoCloseable {
         return bytes;
     }
 
-    /** On the lone broker, if there is one. */
-    public long fixedBytesAfterTakeover() {
-        int most = Math.max(coordinatorsAfterTakeover(), machine.coordinatorReplicas.size());
-        return fixedBytes() + coordinatorBytes() * (most - coordinators) / coordinators;
+    /** Returns the transaction state after a failover, on the lone broker if there is one. */
+    public long transactionBytesAfterFailover() {
+        int max = Math.max(coordinatorsAfterFailover(), machine.coordinatorReplicas.size());
+        return transactionBytes() + coordinatorBytes() * (max - coordinators) / coordinators;
     }
 
-    public long stateBytesAfterTakeover() {
-        return stateBytes() - fixedBytes() + fixedBytesAfterTakeover();
+    public long stateBytesAfterFailover() {
+        return stateBytes() - transactionBytes() + transactionBytesAfterFailover();
     }
 
-    private int coordinatorsAfterTakeover() {
+    private int coordinatorsAfterFailover() {
         return (int) logs.stream()
                 .filter(log -> log.topic().equals(Coordinator.TOPIC) && log.isFirstOrSecondReplica)
                 .count();

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.AfterEach;
 public abstract class Simulation {
     public static final int BUDGET = FakeMachine.BUDGET;
     public static final long BUDGET_BYTES = FakeMachine.HEAP_BYTES / 4;
-    /** So many unpacked entries fill the budget. */
+    /** The number of unpacked entries that fill the budget. */
     public static final int UNPACKED = (int) (BUDGET_BYTES / Limits.ENTRY_BYTES);
 
     public static final long SECOND = 1_000;
@@ -49,9 +49,9 @@ public abstract class Simulation {
 
     /** Of all entries that were forgotten. */
     protected long shortestIdleMs = Long.MAX_VALUE;
-    /** The most entries and transactional IDs that there were after any second. */
+    /** The maximum of {@link #stateInEntries} after any second. */
     protected long peak;
-    /** The most that the budget counted after any second. */
+    /** The maximum of the bytes that the budget counted after any second. */
     protected long peakBytes;
 
     private final Lines lines = new Lines();
@@ -176,7 +176,7 @@ public abstract class Simulation {
     protected void run(long durationMs, long stepMs, LongConsumer clients) {
         for (long step = 0; step < durationMs / stepMs; step++) {
             clients.accept(step);
-            peak = Math.max(peak, held());
+            peak = Math.max(peak, stateInEntries());
             broker.advance(0);
             peakBytes = Math.max(peakBytes, probe.usage().all());
             machine.nowMs += stepMs;
@@ -188,7 +188,7 @@ public abstract class Simulation {
         run(durationMs, durationMs < DAY ? SECOND : MINUTE, step -> {});
     }
 
-    /** Spreads so many calls evenly over each quarter of an hour. */
+    /** Spreads {@code inMinIdle} calls evenly over each quarter of an hour. */
     public static void atRate(long second, double inMinIdle, Runnable call) {
         double perSecond = inMinIdle * SECOND / MIN_IDLE;
         for (long n = (long) (second * perSecond); n < (long) ((second + 1) * perSecond); n++) {
@@ -196,15 +196,16 @@ public abstract class Simulation {
         }
     }
 
-    protected long held() {
-        long held = machine.transactionalIds;
+    /** Returns the entries of all logs, plus the transactional IDs at their size in entries. */
+    protected long stateInEntries() {
+        long total = machine.transactionalIds;
         for (FakeLog log : logs) {
-            held += log.entries();
+            total += log.entries();
         }
-        return held;
+        return total;
     }
 
-    /** Those of the budget's steps. The guard writes some of its own, and so does the forecast. */
+    /** Returns the log messages of the budget's steps, without those of guard and forecast. */
     protected List<String> lines(String beginning) {
         return lines.soFar().stream()
                 .filter(line -> line.startsWith(beginning))

@@ -64,7 +64,7 @@ public final class TinyBroker {
         return log;
     }
 
-    /** A replica that catches up, and has copied so many old producers. */
+    /** Returns a replica that catches up, and has copied this number of old producers. */
     public FakeLog copy(String topic, int entries) {
         FakeLog log = log(topic);
         log.replicas = 0;
@@ -77,7 +77,7 @@ public final class TinyBroker {
         return log;
     }
 
-    /** In one step, which the scheduler passes far sooner than so many appends. */
+    /** Adds the entries in one step, which the scheduler passes far sooner than single appends. */
     public void addPacked(FakeLog log, int count, long ageMs) {
         long timeMs = machine.wallMs() - ageMs;
         List<PackedEntry> entries = new ArrayList<>();

@@ -9,11 +9,11 @@ import java.util.Random;
  *
  * @param ofIds whether the load brings transactional IDs. Otherwise it brings entries
  * @param swing how far the daily curve leaves its mean
- * @param weekend the pace on two days of seven, as a fraction of that on the others
- * @param ramps whether the pace grows from nothing all through the weeks
+ * @param weekend the rate on two days of seven, as a fraction of that on the others
+ * @param ramps whether the rate grows from nothing all through the weeks
  * @param fixed when the load ends
  * @param base the state of other clients, who have been steady for long
- * @param peak the most state that there would be without the agent
+ * @param peak the maximum of the state that there would be without the agent
  */
 record Weeks(
         boolean ofIds,
@@ -92,16 +92,16 @@ record Weeks(
     double[] levels() {
         double[] added = new double[TICKS + 1];
         for (int tick = 0; tick < TICKS; tick++) {
-            added[tick + 1] = added[tick] + pace(tick);
+            added[tick + 1] = added[tick] + rate(tick);
         }
-        double most = Double.MIN_NORMAL;
+        double max = Double.MIN_NORMAL;
         for (int tick = 0; tick < TICKS; tick++) {
-            most = Math.max(most, kept(added, tick, TICKS));
+            max = Math.max(max, kept(added, tick, TICKS));
         }
         double[] levels = new double[TICKS];
         for (int tick = 0; tick < TICKS; tick++) {
             double ofOthers = base * (tick + 1 - oldestKept(tick)) / (expiration + checkInterval());
-            levels[tick] = ofOthers + (peak - base) * kept(added, tick, fixed) / most;
+            levels[tick] = ofOthers + (peak - base) * kept(added, tick, fixed) / max;
         }
         return levels;
     }
@@ -114,12 +114,12 @@ record Weeks(
         return tick - tick % checkInterval() - expiration;
     }
 
-    /** Kafka looks for expired state so often. */
+    /** Returns the ticks between two of Kafka's checks for expired state. */
     private int checkInterval() {
         return ofIds ? HOUR : HOUR / 6;
     }
 
-    private double pace(int tick) {
+    private double rate(int tick) {
         if (tick < begin || isRestarting(tick)) {
             return 0;
         }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The agent's files leave Kafka room for its own. */
+/** The agent's files leave Kafka free bytes for its own. */
 class DiskSpaceTest {
     private static final long MB = 1 << 20;
     private static final int ENTRIES = 5_000;
@@ -51,7 +51,7 @@ class DiskSpaceTest {
         lines.close();
     }
 
-    /** This thread is recovering the first of so many segments. */
+    /** This thread is recovering the first of the log's segments. */
     private FakeLog recovering(int segments, int entries) throws IOException {
         FakeLog log = new FakeLog("orders");
         log.directory = Files.createDirectory(disk.resolve("orders-0"));
@@ -130,22 +130,22 @@ class DiskSpaceTest {
         AtomicLong free = new AtomicLong(2 * MB);
         machine.freeBytes = free::get;
         Callable<Long> writer = () -> {
-            long least = Long.MAX_VALUE;
+            long minFree = Long.MAX_VALUE;
             for (int file = 0; file < 200; file++) {
-                least = Math.min(least, freeWithFile(free, MB / 3));
+                minFree = Math.min(minFree, freeWithFile(free, MB / 3));
             }
-            return least;
+            return minFree;
         };
         ExecutorService threads = Executors.newFixedThreadPool(32);
-        long least = Long.MAX_VALUE;
+        long minFree = Long.MAX_VALUE;
         try {
             for (Future<Long> result : threads.invokeAll(Collections.nCopies(32, writer))) {
-                least = Math.min(least, result.get());
+                minFree = Math.min(minFree, result.get());
             }
         } finally {
             threads.shutdown();
         }
-        assertTrue(least >= MB && least < 2 * MB, least + " bytes were left");
+        assertTrue(minFree >= MB && minFree < 2 * MB, minFree + " bytes were left");
     }
 
     /** Writes a file if it may, and deletes it again. */
@@ -158,13 +158,13 @@ class DiskSpaceTest {
             Thread.yield();
             free.addAndGet(bytes);
             return left;
-        } catch (IOException noRoom) {
+        } catch (IOException diskFull) {
             return free.get();
         }
     }
 
     @Test
-    void a_recovery_keeps_the_room_for_its_further_snapshots_until_it_has_ended() throws IOException {
+    void a_recovery_keeps_the_free_bytes_for_its_further_snapshots_until_it_has_ended() throws IOException {
         machine.freeBytes = () -> 3 * MB;
         FakeLog log = recovering(100, 400);
         // They take 18 kB each.
@@ -175,7 +175,7 @@ class DiskSpaceTest {
     }
 
     @Test
-    void on_a_broker_that_has_packed_a_recovery_shares_what_is_free_beside_the_headroom() throws IOException {
+    void a_recovery_shares_what_is_free_beside_the_headroom_if_the_broker_has_packed() throws IOException {
         machine.freeBytes = () -> 2 * MB;
         FakeLog log = recovering(100, 500);
         assertFalse(budget.snapshots().write(log.in(budget), snapshotOf(log), true), "another broker stays as it is");

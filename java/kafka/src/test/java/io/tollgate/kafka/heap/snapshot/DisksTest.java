@@ -19,21 +19,21 @@ class DisksTest extends Simulation {
     private Path folder;
 
     private void workFor(long durationMs) {
-        run(durationMs, second -> machine.runBackground());
+        run(durationMs, second -> machine.runFileTasks());
     }
 
     @Test
-    void the_marker_is_tried_again_until_the_disk_takes_it() throws IOException {
-        Path marker = folder.resolve("disk/tollgate.packed");
+    void the_packed_flag_is_tried_again_until_the_disk_takes_it() throws IOException {
+        Path flag = folder.resolve("disk/tollgate.packed");
         FakeLog log = log("orders");
-        log.directory = marker.resolveSibling("orders-0");
+        log.directory = flag.resolveSibling("orders-0");
         fill(log, 0, 3 * UNPACKED);
         workFor(3 * MINUTE);
-        assertEquals(1, lines("Tollgate cannot write " + marker).size());
+        assertEquals(1, lines("Tollgate cannot write " + flag).size());
 
         Files.createDirectories(log.directory);
         workFor(2 * MINUTE);
-        assertTrue(Files.exists(marker));
+        assertTrue(Files.exists(flag));
     }
 
     @Test
@@ -56,7 +56,7 @@ class DisksTest extends Simulation {
         Files.copy(disk.packedFile, disk.log.directory.resolve("00000000000001000000-00000007.tollgate"));
 
         disk.load(budget);
-        machine.runBackground();
+        machine.runFileTasks();
         assertEquals(3 * UNPACKED, disk.log.entries());
         assertEquals(1, lines("Tollgate cannot ").size());
         assertEquals(1, lines("Tollgate cannot rename its files").size());

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a start without the agent forgets, and what JMX has said of that before. */
+/** What a startup without the agent forgets, and what JMX has said of that before. */
 class RemovalEstimateTest extends Simulation {
     private final Map<FakeLog, Map<Long, Long>> usedMs = new HashMap<>();
 
@@ -57,7 +57,7 @@ class RemovalEstimateTest extends Simulation {
     /** @return the idle time of the youngest producer that Kafka's own snapshots lack */
     private long stop() throws IOException {
         broker.close();
-        long leastMs = Long.MAX_VALUE;
+        long minMs = Long.MAX_VALUE;
         for (FakeLog log : logs) {
             budget.events().closed(log.in(budget));
             SplitSnapshot snapshot = snapshot(log);
@@ -65,16 +65,16 @@ class RemovalEstimateTest extends Simulation {
                 Consumer<PackedEntry> kept = entry -> usedMs.get(log).remove(entry.producerId());
                 snapshot.readSnapshot(0, block -> block.entries().forEach(kept), kept);
                 for (long timeMs : usedMs.get(log).values()) {
-                    leastMs = Math.min(leastMs, machine.nowMs - timeMs);
+                    minMs = Math.min(minMs, machine.nowMs - timeMs);
                 }
             }
         }
-        return leastMs;
+        return minMs;
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8})
-    void no_forgotten_producer_is_younger_than_it_said_and_it_said_something_of_use(int seed) throws IOException {
+    void no_forgotten_producer_is_younger_than_the_estimate_and_the_estimate_is_of_use(int seed) throws IOException {
         Random random = new Random(seed);
         for (int i = random.nextInt(1, 4); i > 0; i--) {
             onDisk("topic-" + i);
@@ -93,7 +93,7 @@ class RemovalEstimateTest extends Simulation {
     }
 
     @Test
-    void it_says_at_once_when_packing_has_begun() throws IOException {
+    void the_estimate_says_at_once_when_packing_has_begun() throws IOException {
         FakeLog log = onDisk("flooded");
         idle(HOUR);
         assertEquals(RemovalEstimate.FORGETS_NOBODY, probe.removal().idleMs());
@@ -102,7 +102,7 @@ class RemovalEstimateTest extends Simulation {
     }
 
     @Test
-    void it_promises_nothing_while_a_flood_is_being_loaded() {
+    void the_estimate_promises_nothing_while_a_flood_is_being_loaded() {
         FakeLog loading = new FakeLog("flooded");
         for (int id = 0; id < BUDGET; id++) {
             loading.append(id, machine.wallMs());
@@ -113,7 +113,7 @@ class RemovalEstimateTest extends Simulation {
     }
 
     @Test
-    void below_the_budget_no_snapshot_is_split_whatever_older_ones_hold() throws IOException {
+    void no_snapshot_is_split_below_the_budget_whatever_older_ones_hold() throws IOException {
         FakeLog gone = onDisk("gone");
         probe.shares().set(gone, 0, 10 * UNPACKED);
         FakeLog healthy = onDisk("healthy");
@@ -143,29 +143,29 @@ class RemovalEstimateTest extends Simulation {
         assertEquals(5, last.entriesInSnapshot());
     }
 
-    /** Such a partition gets a new estimate only after several marks of its idle clock. */
+    /** Such a partition gets a new estimate only after several offset samples of its idle clock. */
     @Test
-    void it_does_not_grow_while_a_steady_flood_fills_a_large_partition() throws IOException {
+    void the_estimate_does_not_grow_while_a_steady_flood_fills_a_large_partition() throws IOException {
         int perSecond = 10_000;
         broker.close();
         SimulatedBroker large = new SimulatedBroker(
                 new FakeMachine(128 << 20, () -> 1), settings(Map.of("producer.id.quota.min.idle.ms", "16000")));
         FakeLog log = large.addPartition("flooded", 1).get(0);
         log.directory = Files.createDirectory(folder.resolve("flooded"));
-        long mostSaidMs = 0;
+        long maxSaidMs = 0;
         for (int second = 0; second < 20; second++) {
             for (int i = 0; i < perSecond; i++) {
                 large.append(log, large.newProducerId());
             }
             large.advance(SECOND);
-            mostSaidMs = Math.max(mostSaidMs, large.probe().removal().idleMs());
+            maxSaidMs = Math.max(maxSaidMs, large.probe().removal().idleMs());
         }
         large.close();
         Path file = log.directory.resolve("%020d.snapshot".formatted(log.endOffset));
         large.budget.events().closed(log.in(large.budget));
         large.budget.snapshots().write(log.in(large.budget), file, false);
         long trueMs = SECOND * (1 + SplitSnapshot.open(file).entriesInSnapshot() / perSecond);
-        assertTrue(mostSaidMs <= trueMs && mostSaidMs >= trueMs / 5, "said " + mostSaidMs + " for " + trueMs);
+        assertTrue(maxSaidMs <= trueMs && maxSaidMs >= trueMs / 5, "said " + maxSaidMs + " for " + trueMs);
     }
 
     @Test

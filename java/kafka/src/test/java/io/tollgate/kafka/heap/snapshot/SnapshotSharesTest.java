@@ -134,7 +134,7 @@ class SnapshotSharesTest {
     }
 
     @Test
-    void a_start_after_a_crash_adds_at_most_one_budget_if_it_loads_the_busy_logs_first() throws IOException {
+    void a_startup_after_a_crash_adds_at_most_one_budget_if_it_loads_the_busy_logs_first() throws IOException {
         fillSnapshots();
         logs.subList(LOGS / 2, LOGS).forEach(log -> addProducers(log, Simulation.UNPACKED / LOGS));
         Collections.reverse(logs);
@@ -144,9 +144,9 @@ class SnapshotSharesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"observe", "off"})
-    void a_start_after_a_crash_keeps_the_bound_in_any_mode(String nextMode) throws IOException {
+    void a_startup_after_a_crash_keeps_the_bound_in_any_mode(String nextMode) throws IOException {
         logs.forEach(log -> addProducers(log, Simulation.UNPACKED / 2));
-        machine.runBackground();
+        machine.runFileTasks();
         mode = nextMode;
         crash();
     }

@@ -179,7 +179,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void and_so_does_a_stale_one() throws IOException {
+    void a_stale_file_costs_only_its_own_entries() throws IOException {
         writeSplit();
         byte[] stale = Files.readAllBytes(disk.packedFile);
         disk.write(ENTRIES - 2, 1);
@@ -193,7 +193,7 @@ class SnapshotsTest {
 
     @ParameterizedTest
     @CsvSource({"mode, pack", "mode, observe", "mode, off", "heap.share, 0"})
-    void a_start_reads_the_file_whatever_the_settings(String setting, String value) throws IOException {
+    void a_startup_reads_the_file_whatever_the_settings(String setting, String value) throws IOException {
         writeSplit();
         budget = new FakeMachine().budget();
         budget.configure(Simulation.settings(Map.of("producer.id.quota." + setting, value)));
@@ -203,7 +203,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void so_does_a_broker_without_a_guard_and_the_log_says_how_many() throws IOException {
+    void a_broker_without_a_guard_reads_the_file_and_the_log_says_how_many() throws IOException {
         writeSplit();
         int before = lines.soFar().size();
         disk.load(new FakeMachine().budget());
@@ -218,7 +218,7 @@ class SnapshotsTest {
     void a_broker_that_has_packed_replays_a_flood_within_its_heap_in_any_mode(String mode) throws IOException {
         disk.write(0, 2 * Simulation.BUDGET);
         probe().tick();
-        machine.runBackground();
+        machine.runFileTasks();
         start(mode);
         assertEquals(2 * Simulation.BUDGET, disk.log.entries());
         assertTrue(disk.log.producers().unpackedCount() <= Simulation.UNPACKED + TrackedLog.SLICE);
@@ -226,11 +226,11 @@ class SnapshotsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"observe", "off"})
-    void on_a_broker_that_has_never_packed_those_modes_change_nothing(String mode) throws IOException {
+    void modes_observe_and_off_change_nothing_on_a_broker_that_has_never_packed(String mode) throws IOException {
         start(mode);
         disk.write(0, ENTRIES);
         probe().tick();
-        machine.runBackground();
+        machine.runFileTasks();
         start(mode);
         assertEquals(ENTRIES, disk.log.producers().unpackedCount());
         assertEquals(ENTRIES, disk.entriesInSnapshot());
@@ -239,7 +239,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void in_mode_pack_only_a_start_forgets_and_only_what_does_not_fit() throws IOException {
+    void mode_pack_evicts_only_at_startup_and_only_what_does_not_fit() throws IOException {
         // A load keeps only the last batch of each, which is much smaller.
         int entries = 20 * Simulation.BUDGET;
         start("pack");

@@ -25,7 +25,7 @@ class IdleFileTest {
     private Path folder;
 
     @Test
-    void the_stored_file_of_version_1_has_the_promised_marks_and_fits_its_log() throws IOException {
+    void the_stored_file_of_version_1_has_the_promised_offset_samples_and_fits_its_log() throws IOException {
         List<String> promised = Files.readAllLines(STORED.resolve("marks.txt")).stream()
                 .filter(line -> !line.startsWith("#"))
                 .toList();

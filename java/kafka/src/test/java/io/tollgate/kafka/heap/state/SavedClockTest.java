@@ -164,7 +164,7 @@ class SavedClockTest extends Simulation {
     }
 
     @Test
-    void a_nearly_full_disk_gets_no_new_file_until_it_has_room_and_that_is_logged_once() throws IOException {
+    void a_nearly_full_disk_gets_no_new_file_until_it_has_free_bytes_and_that_is_logged_once() throws IOException {
         Files.delete(file);
         machine.freeBytes = () -> 100_000;
         pass(5 * MINUTE);
@@ -177,7 +177,7 @@ class SavedClockTest extends Simulation {
     }
 
     @Test
-    void the_file_goes_when_kafka_has_expired_the_forgotten_entries() {
+    void the_file_is_deleted_when_kafka_has_expired_the_forgotten_entries() {
         leak.expirationMs = 2 * HOUR;
         broker.restart();
         pass(HOUR);

@@ -49,14 +49,14 @@ class EvictionTest {
                 .toArray();
         List<EvictionTier> tiers = List.of(
                 new EvictionTier(Scope.EXPIRED, false, new SizeLimit(limits[0], 0, 0)),
-                new EvictionTier(Scope.IDLE_NON_TRANSACTIONAL, true, room(limits[0])),
-                new EvictionTier(Scope.IDLE, true, room(limits[1])),
-                new EvictionTier(Scope.IDLE, false, room(limits[1])),
-                new EvictionTier(Scope.ACTIVE, true, room(limits[2])));
+                new EvictionTier(Scope.IDLE_NON_TRANSACTIONAL, true, limit(limits[0])),
+                new EvictionTier(Scope.IDLE, true, limit(limits[1])),
+                new EvictionTier(Scope.IDLE, false, limit(limits[1])),
+                new EvictionTier(Scope.ACTIVE, true, limit(limits[2])));
         return new Drawn(seed, views, tiers, Eviction.decide(views, tiers, SMALL_TOPIC_BYTES));
     }
 
-    private static SizeLimit room(long bytes) {
+    private static SizeLimit limit(long bytes) {
         return new SizeLimit(bytes, bytes - bytes / 16, 0);
     }
 
@@ -105,7 +105,7 @@ class EvictionTest {
                 .sum();
     }
 
-    /** What the logs would take if all entries within each log's scope went. */
+    /** What the logs would take if all entries within each log's scope were evicted. */
     private static long bytesWithout(Function<LogView, Scope> scopeOf, Drawn drawn) {
         return drawn.views.stream()
                 .map(view -> Entries.of(view.packed()).stream()
@@ -116,17 +116,17 @@ class EvictionTest {
     }
 
     @Test
-    void the_seeds_reach_each_rung() {
+    void the_seeds_reach_each_tier() {
         for (int index = 0; index < all.get(0).tiers.size(); index++) {
             int tier = index;
             Predicate<Drawn> reaches =
                     drawn -> drawn.evictions.stream().anyMatch(one -> one.tier() == drawn.tiers.get(tier));
-            assertTrue(all.stream().filter(reaches).count() >= 20, "rung " + tier);
+            assertTrue(all.stream().filter(reaches).count() >= 20, "tier " + tier);
         }
     }
 
     @Test
-    void no_rung_acts_if_expired_entries_are_enough_and_no_active_entry_goes_if_idle_ones_are() {
+    void no_tier_acts_if_expired_entries_are_enough_and_no_active_entry_is_evicted_if_idle_ones_are() {
         forEachSeed(drawn -> drawn.evictions.stream()
                 .map(Eviction::tier)
                 .distinct()
@@ -141,18 +141,18 @@ class EvictionTest {
                 }));
     }
 
-    /** The milder rungs may leave a large topic small, and its history then stays. */
+    /** The milder tiers may leave a large topic small, and its history then stays. */
     private static Scope idleIn(LogView log, Drawn drawn) {
         long left = 0;
         for (int index = 0; index < drawn.views.size(); index++) {
             if (drawn.views.get(index).topic().equals(log.topic())) {
-                left += keptByFirstThreeRungs(index, drawn);
+                left += keptByFirstThreeTiers(index, drawn);
             }
         }
         return left > SMALL_TOPIC_BYTES ? Scope.IDLE : Scope.IDLE_MEASURED;
     }
 
-    private static long keptByFirstThreeRungs(int log, Drawn drawn) {
+    private static long keptByFirstThreeTiers(int log, Drawn drawn) {
         return drawn.evictions.stream()
                 .filter(one -> one.log() == log && drawn.tiers.indexOf(one.tier()) < 3)
                 .mapToLong(Eviction::keptBytes)
@@ -160,7 +160,7 @@ class EvictionTest {
     }
 
     @Test
-    void the_rungs_come_in_order_and_none_frees_more_than_its_target_demands() {
+    void the_tiers_come_in_order_and_none_frees_more_than_its_target_demands() {
         forEachSeed(drawn -> {
             long[] left = drawn.views.stream()
                     .mapToLong(view -> view.packed().heapBytes())
@@ -176,7 +176,7 @@ class EvictionTest {
     }
 
     @Test
-    void a_topic_within_an_equal_share_is_spared_by_the_rungs_that_spare_small_topics() {
+    void a_topic_within_an_equal_share_is_spared_by_the_tiers_that_spare_small_topics() {
         forEachSeed(drawn -> {
             long topics = drawn.views.stream().map(LogView::topic).distinct().count();
             for (Eviction eviction : drawn.evictions) {
@@ -198,15 +198,15 @@ class EvictionTest {
             for (Eviction eviction : drawn.evictions) {
                 LogView view = drawn.views.get(eviction.log());
                 Scope scope = eviction.scope();
-                EvictionCutoff cut = EvictionCutoff.of(scope, view.packed().blocks(), view.evictable(scope), 1);
+                EvictionCutoff cutoff = EvictionCutoff.of(scope, view.packed().blocks(), view.evictable(scope), 1);
                 assertTrue(Entries.of(view.packed()).stream()
-                        .anyMatch(view.evictable(scope).and(cut::matches)));
+                        .anyMatch(view.evictable(scope).and(cutoff::matches)));
             }
         });
     }
 
     @Test
-    void no_summary_hides_an_entry_that_may_go() {
+    void no_summary_hides_an_entry_that_may_be_evicted() {
         forEachSeed(drawn -> drawn.views.forEach(view -> {
             for (Scope scope : Scope.values()) {
                 Stream<PackedEntry> found = view.packed()

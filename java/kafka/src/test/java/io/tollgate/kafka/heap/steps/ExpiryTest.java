@@ -11,7 +11,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 
-/** What has expired by Kafka's rule goes before anybody is forgotten or refused. */
+/** Entries that have expired by Kafka's rule are removed before any eviction or refusal. */
 class ExpiryTest extends Simulation {
     private static final int LIVING = BUDGET / 2;
 
@@ -36,7 +36,7 @@ class ExpiryTest extends Simulation {
         }
     }
 
-    private void assertNobodyPaid() {
+    private void assertNoEviction() {
         assertEquals(LIVING, living.entries());
         assertEquals(0, probe.forgetter().entries());
         assertEquals(0, probe.steps().highest());
@@ -47,21 +47,21 @@ class ExpiryTest extends Simulation {
         FakeLog replica = expiring(log("history"));
         broker.recordsAheadMs = -2 * DAY;
         run(10 * SECOND, second -> fill(replica, second * BUDGET, BUDGET));
-        assertNobodyPaid();
+        assertNoEviction();
     }
 
     @Test
-    void it_fetches_faster_than_the_budget_ticks() {
+    void a_new_replica_fetches_faster_than_the_background_thread_ticks() {
         broker.recordsAheadMs = -2 * DAY;
         fill(expiring(log("history")), 0, 10 * BUDGET);
-        assertNobodyPaid();
+        assertNoEviction();
         assertTrue(probe.usage().all() < 3 * BUDGET_BYTES, probe.usage().all() + " bytes");
     }
 
     @Test
-    void a_start_replays_an_old_flood() {
+    void a_startup_replays_an_old_flood() {
         replay(expiring(new FakeLog("history")), 10 * BUDGET, 2 * DAY);
-        assertNobodyPaid();
+        assertNoEviction();
     }
 
     @Test
@@ -73,7 +73,7 @@ class ExpiryTest extends Simulation {
             FakeLog recent = expiring(new FakeLog("recent"));
             replay(recent, 18 * BUDGET / 10, HOUR);
             assertEquals(18 * BUDGET / 10, recent.entries());
-            assertNobodyPaid();
+            assertNoEviction();
         } finally {
             other.shutdown();
         }
@@ -84,11 +84,11 @@ class ExpiryTest extends Simulation {
         List<FakeLog> flooded = List.of(expiring(log("mirrored")));
         broker.recordsAheadMs = -2 * DAY;
         run(MIN_IDLE, second -> atRate(second, 6 * BUDGET, () -> assertTrue(produce("mirror", 1, flooded))));
-        assertNobodyPaid();
+        assertNoEviction();
     }
 
     @Test
-    void below_the_budget_kafka_decides_when_they_go() {
+    void kafka_decides_when_expired_entries_are_removed_below_the_budget() {
         FakeLog mirrored = expiring(log("mirrored"));
         broker.recordsAheadMs = -2 * DAY;
         fill(mirrored, 0, BUDGET / 4);

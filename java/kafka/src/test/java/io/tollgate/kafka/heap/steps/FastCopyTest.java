@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Fetchers go on while the agent forgets. What they add must not lead to a harsher rung. */
+/** Fetchers go on during an eviction. What they add must not lead to a more harmful tier. */
 class FastCopyTest extends Simulation {
     private static final int QUIET = BUDGET / 20;
 
@@ -35,28 +35,28 @@ class FastCopyTest extends Simulation {
         assertTrue(budgets < Bound.BUDGETS, () -> budgets + " budgets");
     }
 
-    /** Stops just above the last resort, where no fetcher helps yet. */
-    private void fillTheRoom(List<FakeLog> leaks) {
+    /** Stops just above the last resort, where no fetcher assists yet. */
+    private void fillToLastResort(List<FakeLog> leaks) {
         while (probe.usage().packed() <= 2.51 * BUDGET_BYTES) {
             leaks.forEach(this::copyOldProducer);
         }
     }
 
-    private void cutWhileTheRoomRefills(List<FakeLog> leaks) {
-        fillTheRoom(leaks);
+    private void evictWhileFetchersRefill(List<FakeLog> leaks) {
+        fillToLastResort(leaks);
         long before = leaks.get(0).added;
-        broker.tickWithArrivals(() -> fillTheRoom(leaks));
-        assertTrue(leaks.get(0).added > before, "nothing arrived during the cut");
+        broker.tickWithArrivals(() -> fillToLastResort(leaks));
+        assertTrue(leaks.get(0).added > before, "nothing arrived during the eviction");
     }
 
     @Test
     void a_quiet_topic_keeps_its_idle_entries_while_the_leaks_have_history() {
         FakeLog quiet = quietTopic();
-        cutWhileTheRoomRefills(List.of(newReplica("clicks"), newReplica("events")));
+        evictWhileFetchersRefill(List.of(newReplica("clicks"), newReplica("events")));
         assertEquals(QUIET, quiet.entries());
 
         idle(2 * SECOND);
-        assertTrue(probe.usage().packed() <= 2.5 * BUDGET_BYTES, "the next tick cuts what has arrived");
+        assertTrue(probe.usage().packed() <= 2.5 * BUDGET_BYTES, "the next tick evicts what has arrived");
         assertEquals(QUIET, quiet.entries());
     }
 
@@ -65,13 +65,13 @@ class FastCopyTest extends Simulation {
         FakeLog quiet = quietTopic();
         FakeLog busy = log("busy");
         fill(busy, 0, 3 * BUDGET / 2);
-        cutWhileTheRoomRefills(List.of(newReplica("clicks")));
+        evictWhileFetchersRefill(List.of(newReplica("clicks")));
         assertEquals(3 * BUDGET / 2, busy.entries());
         assertEquals(QUIET, quiet.entries());
     }
 
     @Test
-    void a_fetcher_that_helps_forgets_no_active_entry_for_what_another_one_adds() {
+    void a_fetcher_that_assists_evicts_no_active_entry_for_what_another_one_adds() {
         FakeLog own = newReplica("clicks");
         FakeLog other = newReplica("events");
         LongStream.range(0, BUDGET).forEach(id -> commit(own, id));
@@ -84,12 +84,12 @@ class FastCopyTest extends Simulation {
     }
 
     @Test
-    void a_writer_to_the_fullest_topic_forgets_the_history_of_a_copy_before_its_own_active_entries() {
+    void a_writer_to_the_fullest_topic_evicts_the_history_of_a_copy_before_its_own_active_entries() {
         FakeLog quiet = quietTopic();
         FakeLog busy = log("busy");
         fill(busy, 0, 7 * BUDGET / 4);
         FakeLog copy = newReplica("clicks");
-        fillTheRoom(List.of(copy));
+        fillToLastResort(List.of(copy));
         while (broker.forgotten() == 0) {
             write(busy, newProducerId());
         }
@@ -105,7 +105,7 @@ class FastCopyTest extends Simulation {
         FakeLog payments = newReplica("payments");
         payments.isCatchingUp = false;
         fill(payments, 0, areKnown ? UNPACKED : 0);
-        fillTheRoom(List.of(newReplica("clicks")));
+        fillToLastResort(List.of(newReplica("clicks")));
         idle(2 * SECOND);
 
         payments.isCatchingUp = true;
@@ -113,17 +113,17 @@ class FastCopyTest extends Simulation {
             broker.beginTransaction(payments, id);
             assertBounded();
         }
-        assertTrue(broker.fixedBytes() > BUDGET_BYTES);
+        assertTrue(broker.transactionBytes() > BUDGET_BYTES);
         assertEquals(List.of(QUIET, UNPACKED), List.of(quiet.entries(), payments.entries()));
         assertEquals(0, broker.jmx("ForgottenEarly"));
     }
 
     @Test
-    void the_heap_stays_bounded_when_the_fetchers_are_faster_than_the_cuts() {
+    void the_heap_stays_bounded_when_the_fetchers_are_faster_than_the_evictions() {
         FakeLog quiet = quietTopic();
         List<FakeLog> leaks = List.of(newReplica("clicks"), newReplica("clicks"), newReplica("events"));
         broker.lag = 64;
-        broker.fetchedDuringCut = BUDGET / 4;
+        broker.fetchedDuringEviction = BUDGET / 4;
         broker.fetch(10 * BUDGET, () -> {
             leaks.forEach(this::copyOldProducer);
             assertBounded();
@@ -132,11 +132,11 @@ class FastCopyTest extends Simulation {
         assertEquals(0, broker.jmx("ForgottenEarly"));
     }
 
-    /** No copy exceeds its fair share, and the fullest topic has no writer that could cut it. */
+    /** No copy exceeds its fair share, and the fullest topic has no writer that could assist. */
     @Test
     void small_copies_beside_a_full_topic_stay_bounded_between_ticks_and_lose_nothing() {
         FakeLog quiet = quietTopic();
-        fillTheRoom(List.of(newReplica("full")));
+        fillToLastResort(List.of(newReplica("full")));
         idle(2 * SECOND);
         List<FakeLog> copies =
                 IntStream.range(0, 20).mapToObj(i -> newReplica("small-" + i)).toList();
@@ -151,7 +151,7 @@ class FastCopyTest extends Simulation {
 
     @Test
     @Timeout(120)
-    void fetchers_on_real_threads_cut_the_logs_of_each_other_and_forget_only_history() throws Exception {
+    void fetchers_on_real_threads_evict_from_the_logs_of_each_other_but_only_history() throws Exception {
         FakeLog quiet = quietTopic();
         FakeLog busy = log("busy");
         fill(busy, 0, 3 * BUDGET / 2);

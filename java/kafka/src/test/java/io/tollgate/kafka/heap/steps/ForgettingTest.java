@@ -28,7 +28,7 @@ class ForgettingTest extends Simulation {
     void nothing_is_forgotten_while_the_packed_entries_fit_into_the_budget() {
         fill(log, 0, BUDGET);
         idle(DAY);
-        assertEquals(BUDGET, held());
+        assertEquals(BUDGET, stateInEntries());
         assertEquals(List.of(), lines("Tollgate forgets"));
     }
 
@@ -63,8 +63,10 @@ class ForgettingTest extends Simulation {
         run(DAY, MINUTE, minute -> atRate(minute, 60 * BUDGET / 24.0, () -> produce("leak", 1, List.of(log))));
         // The budget holds six hours of it.
         assertTrue(shortestIdleMs > 5.6 * HOUR, "idle for " + shortestIdleMs);
-        assertTrue(held() >= 0.93 * BUDGET, "no more than needed: " + held());
-        assertEquals(held() - 1, log.producerIds().last() - log.producerIds().first());
+        assertTrue(stateInEntries() >= 0.93 * BUDGET, "no more than needed: " + stateInEntries());
+        assertEquals(
+                stateInEntries() - 1,
+                log.producerIds().last() - log.producerIds().first());
         long toldMs = probe.forgetter().latestIdleMs();
         assertTrue(toldMs > 4.5 * HOUR && toldMs <= 6 * HOUR, "told " + toldMs);
         String line = lines("Tollgate forgets idle producers").get(0);
@@ -98,7 +100,7 @@ class ForgettingTest extends Simulation {
         fill(log, 0, 18 * BUDGET / 10);
         idle(2 * MIN_IDLE);
         assertEquals(BUDGET / 10, quiet.entries());
-        assertTrue(held() <= BUDGET);
+        assertTrue(stateInEntries() <= BUDGET);
     }
 
     @Test
@@ -111,7 +113,7 @@ class ForgettingTest extends Simulation {
         idle(9 * MINUTE);
         assertEquals(0, probe.forgetter().entries());
         idle(5 * MINUTE);
-        assertTrue(held() <= BUDGET);
+        assertTrue(stateInEntries() <= BUDGET);
     }
 
     @Test
@@ -124,7 +126,7 @@ class ForgettingTest extends Simulation {
     }
 
     @Test
-    void after_a_truncation_new_entries_with_old_offsets_are_not_idle() {
+    void new_entries_with_old_offsets_are_not_idle_after_a_truncation() {
         log.endOffset = 1_000_000;
         fill(log, 0, 10);
         idle(HOUR);
@@ -133,7 +135,7 @@ class ForgettingTest extends Simulation {
         budget.events().truncated(log.in(budget), 0);
         fill(log, 0, 2 * BUDGET - 1);
         idle(2 * MIN_IDLE);
-        assertTrue(held() <= BUDGET);
+        assertTrue(stateInEntries() <= BUDGET);
         assertTrue(shortestIdleMs >= MIN_IDLE, "idle for " + shortestIdleMs);
     }
 
@@ -148,7 +150,7 @@ class ForgettingTest extends Simulation {
         fill(log, 0, endOffset);
         idle(MINUTE);
         assertEquals(0, probe.forgetter().early());
-        assertTrue(held() <= BUDGET);
+        assertTrue(stateInEntries() <= BUDGET);
     }
 
     @ParameterizedTest
@@ -170,7 +172,7 @@ class ForgettingTest extends Simulation {
     }
 
     @Test
-    void transactional_producers_go_last_and_open_transactions_never() {
+    void transactional_producers_are_evicted_last_and_open_transactions_never() {
         write(log, 1, () -> log.beginTransaction(1));
         LongStream.range(2, BUDGET / 2).forEach(this::commit);
         run(HOUR, second -> atRate(second, 0.4 * BUDGET, () -> write(log, newProducerId())));
@@ -183,7 +185,7 @@ class ForgettingTest extends Simulation {
     }
 
     @Test
-    void idle_verifications_count_and_go() {
+    void idle_verifications_count_and_are_removed() {
         run(
                 2 * HOUR,
                 second -> atRate(second, 2 * UNPACKED, () -> log.verifications.put(newProducerId(), machine.wallMs())));
@@ -192,7 +194,7 @@ class ForgettingTest extends Simulation {
     }
 
     @Test
-    void state_that_cannot_go_takes_no_entry_its_place_before_step_3() {
+    void transaction_state_displaces_no_entry_before_the_last_resort() {
         fill(log, 0, 9 * BUDGET / 10);
         LongStream.range(BUDGET, BUDGET + UNPACKED).forEach(id -> write(log, id, () -> log.beginTransaction(id)));
         machine.transactionalIds = BUDGET / 5;
@@ -252,7 +254,7 @@ class ForgettingTest extends Simulation {
     void mode_observe_changes_nothing_and_says_what_it_would_do() {
         change(settings(Map.of(Setting.MODE.key, "observe")));
         run(MIN_IDLE, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
-        assertEquals(3 * BUDGET, held());
+        assertEquals(3 * BUDGET, stateInEntries());
         assertFalse(budget.events().needsSlices(log.in(budget), 100 * BUDGET));
         assertEquals(0, probe.usage().packedEntries());
         assertEquals(1, lines("Tollgate in mode observe would pack producers").size());
@@ -260,14 +262,14 @@ class ForgettingTest extends Simulation {
 
         change(settings(Map.of()));
         idle(MINUTE);
-        assertTrue(held() <= 2.5 * BUDGET);
+        assertTrue(stateInEntries() <= 2.5 * BUDGET);
     }
 
     @Test
     void mode_pack_keeps_every_entry_and_says_which_steps_are_due() {
         change(settings(Map.of(Setting.MODE.key, "pack")));
         run(2 * MIN_IDLE, second -> atRate(second, 2 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
-        assertEquals(4 * BUDGET, held());
+        assertEquals(4 * BUDGET, stateInEntries());
         assertTrue(probe.usage().packedEntries() >= 4 * BUDGET - UNPACKED);
         assertEquals(
                 List.of(
@@ -285,7 +287,7 @@ class ForgettingTest extends Simulation {
         idle(MINUTE);
         assertEquals(1, broker.jmx("HeapStep"));
         assertEquals(3, lines("Tollgate in mode pack would no longer").size());
-        assertTrue(held() <= 2.5 * BUDGET);
+        assertTrue(stateInEntries() <= 2.5 * BUDGET);
         assertEquals(0, broker.jmx("ForgottenEarly"), "the time in mode pack is idle time, too");
         assertEquals(1, lines("Tollgate forgets idle producers").size());
     }
@@ -294,16 +296,16 @@ class ForgettingTest extends Simulation {
     void a_share_of_0_switches_all_off_and_both_settings_hold_at_once() {
         change(settings(Map.of(Setting.HEAP_SHARE.key, "0")));
         run(MIN_IDLE, second -> atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
-        assertEquals(3 * BUDGET, held());
+        assertEquals(3 * BUDGET, stateInEntries());
         assertEquals(List.of("Tollgate's heap budget is now off, so producer state can fill the heap"), lines(""));
 
         change(settings(Map.of(Setting.HEAP_SHARE.key, "0.125", Setting.MIN_IDLE.key, "60000")));
         idle(2 * MINUTE);
-        assertTrue(held() <= BUDGET / 2 && held() > 0.45 * BUDGET, "held " + held());
+        assertTrue(stateInEntries() <= BUDGET / 2 && stateInEntries() > 0.45 * BUDGET, "entries " + stateInEntries());
     }
 
     @Test
-    void a_share_that_leaves_no_room_for_the_last_step_gets_a_warning() {
+    void a_share_that_leaves_no_heap_for_the_last_resort_gets_a_warning() {
         change(settings(Map.of(Setting.HEAP_SHARE.key, "0.5")));
         assertEquals(List.of(), lines("Tollgate's heap budget is too large"));
         change(settings(Map.of(Setting.HEAP_SHARE.key, "0.75")));

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** State that no refusal can keep out: on followers, and at a start. */
+/** State that no refusal can keep out: on followers, and at startup. */
 class LastResortTest extends Simulation {
     private final List<FakeLog> loaded = new CopyOnWriteArrayList<>();
     private final Set<Thread> loaders = ConcurrentHashMap.newKeySet();
@@ -56,11 +56,11 @@ class LastResortTest extends Simulation {
 
         idle(2 * MIN_IDLE + 2 * MINUTE);
         assertEquals(1, lines("Tollgate no longer forgets active producers").size());
-        assertTrue(held() <= BUDGET);
+        assertTrue(stateInEntries() <= BUDGET);
     }
 
     @Test
-    void a_writer_that_is_faster_than_the_budgets_thread_forgets_by_itself() {
+    void a_writer_that_is_faster_than_the_background_thread_evicts_by_itself() {
         FakeLog log = log("followed");
         for (long id = 0; id < 20 * BUDGET; id++) {
             write(log, id);
@@ -112,11 +112,11 @@ class LastResortTest extends Simulation {
         fill(log, 0, 24 * BUDGET / 10);
         machine.liveBytes = FakeMachine.HEAP_BYTES * 97 / 100;
         idle(10 * MINUTE);
-        assertEquals(24 * BUDGET / 10, held());
+        assertEquals(24 * BUDGET / 10, stateInEntries());
     }
 
     @Test
-    void all_idle_entries_go_before_an_active_one() {
+    void all_idle_entries_are_evicted_before_an_active_one() {
         for (FakeLog quiet : topic("wide", 50)) {
             quiet.isCompacted = true;
             fill(quiet, 0, BUDGET / 60);
@@ -138,7 +138,7 @@ class LastResortTest extends Simulation {
 
     @ParameterizedTest
     @ValueSource(ints = {64, Integer.MAX_VALUE})
-    void a_new_replica_pays_for_its_history_itself(int lag) {
+    void a_new_replica_loses_its_own_history_and_other_topics_nothing(int lag) {
         FakeLog quiet = log("quiet");
         fill(quiet, 0, BUDGET / 20);
         idle(HOUR);
@@ -151,12 +151,12 @@ class LastResortTest extends Simulation {
         assertEquals(BUDGET / 20, quiet.entries());
         assertEquals(0, broker.jmx("ForgottenEarly"));
         assertEquals(1, broker.jmx("HeapStep"));
-        assertTrue(held() < 2.6 * BUDGET, "held " + held());
+        assertTrue(stateInEntries() < 2.6 * BUDGET, "entries " + stateInEntries());
         moved.forEach(log -> assertEquals(BUDGET, log.entries(), BUDGET / 4, "each partition keeps its part"));
     }
 
     @Test
-    void a_copy_in_mode_off_pays_for_its_history_but_not_with_what_came_after_it() {
+    void a_copy_in_mode_off_loses_its_history_but_not_what_came_after_it() {
         FakeLog quiet = log("quiet");
         fill(quiet, 0, BUDGET / 20);
         idle(HOUR);
@@ -171,7 +171,7 @@ class LastResortTest extends Simulation {
         idle(MINUTE);
         assertEquals(BUDGET / 20, quiet.entries());
         assertEquals(0, broker.jmx("ForgottenEarly"));
-        assertTrue(held() < 2.6 * BUDGET, "held " + held());
+        assertTrue(stateInEntries() < 2.6 * BUDGET, "entries " + stateInEntries());
 
         fill(log("busy"), 0, 3 * BUDGET);
         idle(MINUTE);
@@ -218,7 +218,7 @@ class LastResortTest extends Simulation {
     }
 
     @Test
-    void a_small_mirrored_topic_that_was_behind_does_not_pay_for_a_flood() {
+    void a_small_mirrored_topic_that_was_behind_loses_no_entry_to_a_flood() {
         FakeLog mirror = follower("mirror");
         broker.recordsAheadMs = -HOUR;
         fill(mirror, 0, BUDGET / 20);
@@ -247,7 +247,7 @@ class LastResortTest extends Simulation {
             }
             broker.budget.events().added(log.in(broker.budget), offset);
             if (offset % 100 == 0) {
-                long entries = heldAtOnce();
+                long entries = entriesAtOnce();
                 // Each thread also collects a slice of entries before it packs them.
                 assertTrue(entries < 3 * BUDGET + loaders.size() * TrackedLog.SLICE, entries + " entries");
             }
@@ -257,7 +257,7 @@ class LastResortTest extends Simulation {
     }
 
     /** What other threads add during the count may have replaced entries that it has counted. */
-    private long heldAtOnce() {
+    private long entriesAtOnce() {
         long addedBefore = added.get();
         long entries = loaded.stream().mapToLong(FakeLog::entries).sum();
         return entries - (added.get() - addedBefore);
@@ -269,11 +269,11 @@ class LastResortTest extends Simulation {
     }
 
     @Test
-    void a_start_below_the_last_resort_loads_everything() {
+    void a_startup_below_the_last_resort_loads_everything() {
         logs.add(open(load("a", 12 * BUDGET / 10)));
         logs.add(open(load("b", 12 * BUDGET / 10)));
         idle(14 * MINUTE);
-        assertEquals(24 * BUDGET / 10, held());
+        assertEquals(24 * BUDGET / 10, stateInEntries());
     }
 
     @Test
@@ -283,15 +283,15 @@ class LastResortTest extends Simulation {
         broker.restart();
         logs.add(open(load("a", 2 * BUDGET)));
         idle(MINUTE);
-        assertEquals(2 * BUDGET, held());
+        assertEquals(2 * BUDGET, stateInEntries());
 
         machine.isStarting = false;
         idle(MINUTE);
-        assertTrue(held() <= BUDGET / 4, "held " + held());
+        assertTrue(stateInEntries() <= BUDGET / 4, "entries " + stateInEntries());
     }
 
     @Test
-    void what_a_start_forgets_in_mode_pack_shows_as_done() {
+    void what_a_startup_forgets_in_mode_pack_shows_as_done() {
         change(settings(Map.of("producer.id.quota.mode", "pack")));
         logs.add(open(load("a", 3 * BUDGET)));
         idle(MINUTE);
@@ -309,12 +309,12 @@ class LastResortTest extends Simulation {
     }
 
     @Test
-    void a_start_keeps_the_youngest_of_each_log_and_all_open_transactions() {
+    void a_startup_keeps_the_youngest_of_each_log_and_all_open_transactions() {
         logs.add(open(load("quiet", 100)));
         for (int partition = 0; partition < 4; partition++) {
             logs.add(open(load("flooded", 10 * BUDGET)));
         }
-        assertTrue(held() > 2.2 * BUDGET && held() < 2.55 * BUDGET, "held " + held());
+        assertTrue(stateInEntries() > 2.2 * BUDGET && stateInEntries() < 2.55 * BUDGET, "entries " + stateInEntries());
         assertEquals(100, logs.get(0).entries());
         for (FakeLog log : logs.subList(1, 5)) {
             assertTrue(log.has(0));
@@ -338,7 +338,7 @@ class LastResortTest extends Simulation {
 
     @Test
     @Timeout(120)
-    void many_threads_load_at_once_while_the_budgets_thread_runs() throws Exception {
+    void many_threads_load_at_once_while_the_background_thread_runs() throws Exception {
         machine.hasThreads = true;
         broker.restart();
         ExecutorService threads = Executors.newFixedThreadPool(8);

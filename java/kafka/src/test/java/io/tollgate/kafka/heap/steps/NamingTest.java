@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Whom the lines about the heap name, if a neighbour brings many producer IDs and little state. */
+/** Whom the heap's log messages name, if a neighbour brings many producer IDs and little state. */
 class NamingTest extends Simulation {
     private static final String PACKS = "Tollgate packs producers";
     private static final String REFUSES = "Tollgate refuses new producers";
@@ -34,7 +34,7 @@ class NamingTest extends Simulation {
         wide.forEach(log -> broker.produce(sender, producerId, List.of(log)));
     }
 
-    /** Calls the clients once a second, until the log has such a line. */
+    /** Calls the clients once a second, until the log has such a message. */
     private String until(String beginning, LongConsumer clients) {
         for (int second = 0; lines(beginning).isEmpty(); second++) {
             assertTrue(second < 3_600, "no line begins with " + beginning);
@@ -54,7 +54,7 @@ class NamingTest extends Simulation {
     }
 
     @Test
-    void after_a_startup_the_topic_with_most_entries_is_named() {
+    void the_topic_with_most_entries_is_named_after_a_startup() {
         machine.isStarting = true;
         broker.restart();
         fill(narrow.get(0), 0, UNPACKED + 100);
@@ -98,7 +98,7 @@ class NamingTest extends Simulation {
     }
 
     @Test
-    void before_steady_pods_write_again_the_log_and_jmx_both_say_when_to_add_heap() {
+    void the_log_and_jmx_both_say_when_to_add_heap_before_steady_pods_write_again() {
         for (int pod = 0; pod < 22; pod++) {
             broker.produce(Sender.of("fleet", pod), pod, wide);
         }
@@ -109,7 +109,7 @@ class NamingTest extends Simulation {
     }
 
     @Test
-    void a_bystander_that_starts_is_not_blamed_for_a_leak_that_has_paused() {
+    void a_light_client_that_starts_is_not_blamed_for_a_leak_that_has_paused() {
         start(80, EXPORT, wide);
         idle(HOUR);
         start(2, BILLING, narrow);
@@ -154,7 +154,7 @@ class NamingTest extends Simulation {
     }
 
     @Test
-    void so_are_applications_with_a_user_for_each_pod() {
+    void applications_with_a_user_for_each_pod_are_weighed_too() {
         assertNamesOnlyExport(until(PACKS, second -> {
             start(1, BILLING, narrow);
             start(1, new Sender("pod-" + second, EXPORT.client()), wide.subList(0, 20));
@@ -162,7 +162,7 @@ class NamingTest extends Simulation {
     }
 
     @Test
-    void the_whole_id_in_the_line_is_the_one_with_most_bytes() {
+    void the_whole_id_in_the_message_is_the_one_with_most_bytes() {
         String line = until(PACKS, second -> {
             writeOneByOne(EXPORT.withClientId("tenant-4711"), newProducerId());
             start(5, EXPORT.withClientId("tenant-12"), narrow);

@@ -18,7 +18,7 @@ class PackingTest extends Simulation {
     private final FakeLog log = log("flooded");
 
     @Test
-    void below_the_budget_nothing_changes() {
+    void nothing_changes_below_the_budget() {
         fill(log, 0, UNPACKED);
         idle(DAY);
         assertEquals(UNPACKED, log.producers().unpackedCount());
@@ -26,11 +26,11 @@ class PackingTest extends Simulation {
     }
 
     @Test
-    void a_flood_is_packed_at_once_and_the_first_line_names_its_topic_and_its_client() {
+    void a_flood_is_packed_at_once_and_the_first_log_message_names_its_topic_and_its_client() {
         FakeLog quiet = log("quiet");
         fill(quiet, 0, 50);
         run(MINUTE, second -> atRate(second, 12 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
-        assertEquals(50 + 8 * BUDGET / 10, held(), 1);
+        assertEquals(50 + 8 * BUDGET / 10, stateInEntries(), 1);
         assertEquals(50, quiet.producers().unpackedCount());
         assertTrue(peakBytes < 1.15 * BUDGET_BYTES, "peak " + peakBytes);
         assertEquals(0, probe.steps().highest());
@@ -43,12 +43,12 @@ class PackingTest extends Simulation {
     }
 
     @Test
-    void a_writer_that_is_faster_than_the_budgets_thread_packs_by_itself() {
+    void a_writer_that_is_faster_than_the_background_thread_packs_by_itself() {
         for (long id = 0; id < BUDGET; id++) {
             write(log, id);
             assertTrue(probe.usage().all() < 1.2 * BUDGET_BYTES);
         }
-        assertEquals(BUDGET, held());
+        assertEquals(BUDGET, stateInEntries());
     }
 
     @Test
@@ -68,7 +68,7 @@ class PackingTest extends Simulation {
     /** The least recently used entry is always the one that is needed next. */
     @ParameterizedTest
     @ValueSource(ints = {10, 25, 50})
-    void producers_that_write_in_turn_unpack_about_as_often_as_they_exceed_the_room(int percentTooMany) {
+    void producers_that_write_in_turn_unpack_about_as_often_as_they_exceed_the_limit(int percentTooMany) {
         long active = 2L * UNPACKED * (100 + percentTooMany) / 100;
         run(10 * MINUTE, second -> writeEachMinute(second, active));
         long before = probe.usage().unpacks();
@@ -97,7 +97,7 @@ class PackingTest extends Simulation {
     }
 
     @Test
-    void look_ups_of_all_packed_entries_do_not_fill_the_heap() {
+    void lookups_of_all_packed_entries_do_not_fill_the_heap() {
         fill(log, 0, BUDGET);
         LongStream.range(0, BUDGET).forEach(id -> {
             synchronized (log) {
@@ -132,6 +132,6 @@ class PackingTest extends Simulation {
         machine.liveBytes = FakeMachine.HEAP_BYTES * 9 / 10;
         idle(MINUTE);
         assertTrue(log.producers().unpackedCount() <= UNPACKED / 16);
-        assertEquals(UNPACKED, held());
+        assertEquals(UNPACKED, stateInEntries());
     }
 }

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who is refused when the heap is in danger, and who never is. */
+/** Who is refused from the refusal threshold on, and who never is. */
 class RefusingTest extends Simulation {
     private final List<FakeLog> flooded = topic("flooded", 4);
     private final List<FakeLog> one = flooded.subList(0, 1);
@@ -79,7 +79,7 @@ class RefusingTest extends Simulation {
 
     @ParameterizedTest
     @ValueSource(ints = {3_000, Integer.MAX_VALUE})
-    void a_user_that_floods_from_many_addresses_leaves_room_for_other_users(int addresses) {
+    void a_user_that_floods_from_many_addresses_leaves_headroom_for_other_users(int addresses) {
         run(30 * MINUTE, second -> {
             atRate(second, 4 * BUDGET, () -> produce("pods", random.nextInt(addresses), one));
             atRate(second, BUDGET / 100.0, () -> assertTrue(produce("busy neighbour", 1, one)));
@@ -126,7 +126,7 @@ class RefusingTest extends Simulation {
     }
 
     @Test
-    void a_client_that_adds_little_is_neither_refused_nor_blamed_for_state_from_other_leaders() {
+    void a_light_client_is_neither_refused_nor_blamed_for_state_from_other_leaders() {
         FakeLog followed = log("followed");
         followed.replicas = 0;
         run(HOUR, second -> {
@@ -139,7 +139,7 @@ class RefusingTest extends Simulation {
     }
 
     @Test
-    void after_a_start_a_flood_is_refused_before_a_loaded_entry_goes() {
+    void a_flood_after_startup_is_refused_before_a_loaded_entry_is_evicted() {
         fill(flooded.get(3), 0, 22 * BUDGET / 10);
         run(HOUR, second -> {
             atRate(second, 0.8 * BUDGET, () -> produce("leak", 1, one));
@@ -152,7 +152,7 @@ class RefusingTest extends Simulation {
     void a_nearly_full_heap_brings_refusals_earlier_but_not_below_the_budget() {
         machine.liveBytes = FakeMachine.HEAP_BYTES * 86 / 100;
         run(HOUR, second -> {
-            atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, one) || held() >= BUDGET));
+            atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, one) || stateInEntries() >= BUDGET));
             neighbourStartsAProducer(second, "neighbour");
         });
         assertEquals(1, lines("Tollgate refuses new producers").size());
@@ -167,7 +167,7 @@ class RefusingTest extends Simulation {
     }
 
     @Test
-    void a_transactional_producer_is_refused_only_after_all_idle_entries_have_gone() {
+    void a_transactional_producer_is_refused_only_after_all_idle_entries_are_evicted() {
         FakeLog table = log("table");
         table.isCompacted = true;
         fill(table, 0, BUDGET / 2);
@@ -212,7 +212,7 @@ class RefusingTest extends Simulation {
     }
 
     @Test
-    void even_a_slow_flood_of_transactional_ids_is_refused_because_none_can_go() {
+    void a_slow_flood_of_transactional_ids_is_refused_too_because_none_can_be_evicted() {
         run(6 * DAY, MINUTE, minute -> {
             assertTrue(newTransactionalId("leak") || broker.stateBytes() >= 2 * BUDGET_BYTES);
             if (minute % (24 * 60) == 0) {
@@ -228,7 +228,7 @@ class RefusingTest extends Simulation {
 
     @ParameterizedTest
     @ValueSource(doubles = {0.3, 0.9})
-    void transactional_ids_get_the_room_that_packed_entries_leave_and_cost_none(double packedBudgets) {
+    void transactional_ids_get_the_bytes_that_packed_entries_leave_and_cost_none(double packedBudgets) {
         fill(log("quiet"), 0, (long) (packedBudgets * BUDGET));
         idle(HOUR);
         run(3 * DAY, MINUTE, minute -> {
@@ -241,7 +241,7 @@ class RefusingTest extends Simulation {
     }
 
     @Test
-    void on_top_of_many_transactional_ids_a_slow_flood_is_forgotten_and_only_a_fast_one_refused() {
+    void a_slow_flood_on_top_of_many_transactional_ids_is_evicted_and_only_a_fast_one_refused() {
         machine.transactionalIds = 3 * BUDGET / 2;
         run(3 * HOUR, second -> atRate(second, 0.25 * BUDGET, () -> assertTrue(produce("leak", 1, one))));
         assertTrue(probe.forgetter().entries() > 2 * BUDGET);
@@ -274,7 +274,7 @@ class RefusingTest extends Simulation {
     }
 
     @Test
-    void a_reserve_that_shrinks_in_a_flood_still_has_room_for_a_neighbour() {
+    void headroom_that_shrinks_in_a_flood_still_admits_a_neighbour() {
         Policy policy = probe.planner().policy();
         Amounts state = Amounts.NONE.plus(Kind.PACKED, 2 * BUDGET_BYTES);
         Amounts entry = Amounts.NONE.plus(Kind.PACKED, 39);

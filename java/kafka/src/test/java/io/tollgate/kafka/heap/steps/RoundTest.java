@@ -29,7 +29,7 @@ class RoundTest {
         broker.letBecomeIdle(log);
     }
 
-    /** A round of the budget's thread. The action runs once, after the first entries have gone. */
+    /** Runs a round of the background thread. The action runs once, after the first eviction. */
     private void forget(Runnable meanwhile) {
         Runnable nothing = () -> {};
         broker.machine.duringPause = () -> {
@@ -74,20 +74,20 @@ class RoundTest {
     }
 
     @Test
-    void a_writer_that_takes_over_steps_of_a_round_leads_to_no_harsher_rung() {
+    void a_writer_that_takes_over_steps_of_a_round_leads_to_no_more_harmful_tier() {
         addIdle(3 * BUDGET);
         FakeLog busy = broker.log("busy");
         forget(() -> {
             int before = log.entries();
             LongStream.range(NEW, NEW + 1_000).forEach(id -> broker.write(busy, id, 0));
-            assertTrue(log.entries() < before, "the writer has not helped");
+            assertTrue(log.entries() < before, "the writer has not assisted");
         });
         assertEquals(BUDGET, log.entries(), BUDGET / 10);
         broker.assertPromises();
     }
 
     @Test
-    void a_round_stops_when_another_log_has_made_the_room() {
+    void a_round_stops_when_another_log_has_freed_the_bytes() {
         broker.addPacked(log, 2 * BUDGET, 0);
         FakeLog deleted = broker.log("deleted");
         broker.addPacked(deleted, 3 * BUDGET / 2, 0);

@@ -13,14 +13,14 @@ import org.junit.jupiter.api.Test;
 /** Producers that number their client IDs, on a broker with a quota by client ID. */
 class SensorsTest extends Simulation {
     private static final int SENSOR_BYTES = 1_000;
-    /** So many sensors fill a budget. */
+    /** The number of sensors that fill a budget. */
     private static final int SENSORS = (int) (BUDGET_BYTES / SENSOR_BYTES);
 
     private static final String EXPIRES = "Tollgate expires idle sensors of client quotas: ";
 
     private final List<FakeLog> events = topic("events", 1);
     private long clients;
-    private long mostSensors;
+    private long maxSensors;
 
     SensorsTest() {
         machine.sensors.bytesEach = SENSOR_BYTES;
@@ -28,7 +28,7 @@ class SensorsTest extends Simulation {
 
     private boolean produceAs(String user, String clientId) {
         boolean passes = broker.produce(Sender.of(user, 1).withClientId(clientId), newProducerId(), events);
-        mostSensors = Math.max(mostSensors, machine.sensors.count());
+        maxSensors = Math.max(maxSensors, machine.sensors.count());
         return passes;
     }
 
@@ -42,7 +42,7 @@ class SensorsTest extends Simulation {
     }
 
     @Test
-    void below_their_share_all_sensors_stay() {
+    void all_sensors_stay_below_their_share() {
         flood(SENSORS / 5);
         idle(30 * MINUTE);
         assertEquals(SENSORS / 5, machine.sensors.count());
@@ -52,14 +52,14 @@ class SensorsTest extends Simulation {
     @Test
     void a_flood_whose_active_sensors_fit_is_not_refused() {
         run(10 * MINUTE, second -> assertEquals(0, flood(SENSORS / 40)));
-        assertTrue(mostSensors < SENSORS / 2, mostSensors + " sensors");
+        assertTrue(maxSensors < SENSORS / 2, maxSensors + " sensors");
         assertEquals(clients - machine.sensors.count(), probe.sensors().expired());
         assertEquals(1, lines(EXPIRES).size());
         assertEquals(0, probe.steps().highest());
     }
 
     @Test
-    void a_faster_one_is_refused_and_those_who_add_no_sensor_pass() {
+    void a_faster_flood_is_refused_and_those_who_add_no_sensor_pass() {
         long[] refused = {0};
         run(2 * MINUTE, second -> {
             refused[0] += flood(SENSORS / 8);
@@ -67,7 +67,7 @@ class SensorsTest extends Simulation {
             assertTrue(second % 10 > 0 || produceAs("neighbour", "job-" + second));
         });
         assertTrue(refused[0] > 0);
-        assertTrue(mostSensors < 0.75 * SENSORS, mostSensors + " sensors");
+        assertTrue(maxSensors < 0.75 * SENSORS, maxSensors + " sensors");
         String line = lines("Tollgate refuses new producers").get(0);
         assertTrue(line.contains("sensors of client quotas") && line.contains("user leak"), line);
     }

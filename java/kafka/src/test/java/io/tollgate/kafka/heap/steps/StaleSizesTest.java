@@ -7,7 +7,7 @@ import io.tollgate.kafka.heap.sim.Simulation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Bytes that have gone, or that no rung can reach, must not lead to a harsher rung. */
+/** Bytes that are freed, or that no eviction can reach, must not lead to a more harmful tier. */
 class StaleSizesTest extends Simulation {
     private static final int QUIET = BUDGET / 20;
     private static final int BUSY = 12 * BUDGET / 10;
@@ -16,7 +16,7 @@ class StaleSizesTest extends Simulation {
     private final FakeLog busy = log("busy");
     private final FakeLog flooded = newReplica("clicks");
 
-    /** Ends just above the last resort, where no fetcher helps yet. */
+    /** Ends just above the last resort, where no fetcher assists yet. */
     StaleSizesTest() {
         fill(quiet, 0, QUIET);
         idle(HOUR);
@@ -27,7 +27,7 @@ class StaleSizesTest extends Simulation {
         }
     }
 
-    private void anotherFetcherHelps() {
+    private void anotherFetcherAssists() {
         FakeLog other = newReplica("events");
         for (int i = 0; i < BUDGET / 10; i++) {
             copyOldProducer(other);
@@ -40,7 +40,7 @@ class StaleSizesTest extends Simulation {
 
     @Test
     void a_flooded_log_that_stays_costs_other_topics_nothing() {
-        anotherFetcherHelps();
+        anotherFetcherAssists();
         probe.tick();
         assertNoHarm();
     }
@@ -49,7 +49,7 @@ class StaleSizesTest extends Simulation {
     void a_truncated_log_costs_other_topics_nothing() {
         synchronized (flooded) {
             flooded.clear();
-            anotherFetcherHelps();
+            anotherFetcherAssists();
             budget.events().truncated(flooded.in(budget), 0);
         }
         assertNoHarm();
@@ -60,7 +60,7 @@ class StaleSizesTest extends Simulation {
         flooded.expirationMs = HOUR;
         synchronized (flooded) {
             budget.events().willExpire(flooded.in(budget), machine.wallMs());
-            anotherFetcherHelps();
+            anotherFetcherAssists();
             flooded.expireUnpacked(machine.wallMs());
             budget.events().hasExpired(flooded.in(budget));
         }
@@ -70,7 +70,7 @@ class StaleSizesTest extends Simulation {
     @Test
     void a_log_that_is_closing_costs_other_topics_nothing() throws InterruptedException {
         Thread closer = new Thread(() -> budget.events().closed(flooded.in(budget)));
-        // As a tidying does while it lists, renames or deletes files.
+        // As PackedFileCleaner does while it lists, renames or deletes files.
         synchronized (flooded.in(budget).folder()) {
             closer.start();
             while (closer.isAlive() && closer.getState() != Thread.State.BLOCKED) {

@@ -49,13 +49,13 @@ class StepMessagesTest {
     @ParameterizedTest
     @CsvSource({"enforce, Only packing and forgetting go on", "pack, Only packing goes on", "observe, Nothing is packed"
     })
-    void without_the_engine_the_line_promises_only_what_the_mode_does(String mode, String promise) {
+    void the_message_without_the_engine_promises_only_what_the_mode_does(String mode, String promise) {
         Policy policy = Simulation.policy(Simulation.settings(Map.of("producer.id.quota.mode", mode)), 1 << 30, 0);
         assertEquals(promise, StepMessages.withoutEngine(policy.allowed(), "").split(" \\(")[0]);
     }
 
     @Test
-    void if_each_pod_has_a_user_the_line_names_their_application() {
+    void the_message_names_the_application_if_each_pod_has_a_user() {
         add("billing", 1, 40);
         for (int pod = 0; pod < 2_000; pod++) {
             add("pod-" + pod, 1, 1);

@@ -99,7 +99,7 @@ class WarningsTest extends Simulation {
     }
 
     @Test
-    void a_startup_has_no_line_for_each_partition() {
+    void a_startup_has_no_log_message_for_each_partition() {
         topic("wide", 500).forEach(log -> fill(log, 0, 15));
         idle(MINUTE);
         broker.restart();

@@ -51,7 +51,7 @@ public final class AgentRun implements Agent, Jvm {
     private final Map<String, LongSupplier> threads = new TreeMap<>();
 
     private long nowMs;
-    private long mostPackedBytes;
+    private long maxPackedBytes;
 
     private AgentRun(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes)
             throws ReflectiveOperationException {
@@ -62,7 +62,7 @@ public final class AgentRun implements Agent, Jvm {
         probe = new BudgetProbe(Runtimes.start(this));
         probe.watchForgetter((log, id) -> {
             removed.computeIfAbsent(log, same -> new HashSet<>()).add(id);
-            mostPackedBytes = Math.max(mostPackedBytes, probe.packedBytes());
+            maxPackedBytes = Math.max(maxPackedBytes, probe.packedBytes());
         });
     }
 
@@ -177,9 +177,9 @@ public final class AgentRun implements Agent, Jvm {
 
     @Override
     public Removed takeRemoved() {
-        Removed taken = new Removed(Map.copyOf(removed), mostPackedBytes);
+        Removed taken = new Removed(Map.copyOf(removed), maxPackedBytes);
         removed.clear();
-        mostPackedBytes = 0;
+        maxPackedBytes = 0;
         return taken;
     }
 

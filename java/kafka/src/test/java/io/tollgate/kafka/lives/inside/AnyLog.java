@@ -147,7 +147,7 @@ public final class AnyLog implements Log {
     }
 
     private Object records(List<RawBatch> batches, long baseOffset) throws Exception {
-        ByteBuffer bytes = ByteBuffer.allocate(batches.size() * RawBatch.MOST_BYTES);
+        ByteBuffer bytes = ByteBuffer.allocate(batches.size() * RawBatch.MAX_BYTES);
         long offset = baseOffset;
         for (RawBatch batch : batches) {
             batch.writeTo(bytes, offset, leaderEpoch);
@@ -279,7 +279,7 @@ public final class AnyLog implements Log {
     }
 
     /** As the agent asks for it, so this unpacks the entry. */
-    Optional<ProducerStateEntry> lookUp(long producerId) {
+    Optional<ProducerStateEntry> lookup(long producerId) {
         synchronized (lock) {
             return manager.lastEntry(producerId);
         }

@@ -75,13 +75,13 @@ final class Leader extends FakeBroker implements HeapAdapter, Coordinator, Quota
 
     @Override
     public Presence presence(Batch batch) {
-        return ((AnyLog) batch.topic()).lookUp(batch.producerId()).isPresent() ? Presence.PRESENT : Presence.ABSENT;
+        return ((AnyLog) batch.topic()).lookup(batch.producerId()).isPresent() ? Presence.PRESENT : Presence.ABSENT;
     }
 
     @Override
     public boolean isInTransaction(Batch batch) {
         return ((AnyLog) batch.topic())
-                .lookUp(batch.producerId())
+                .lookup(batch.producerId())
                 .filter(entry -> entry.currentTxnFirstOffset().isPresent())
                 .isPresent();
     }
@@ -153,7 +153,7 @@ final class Leader extends FakeBroker implements HeapAdapter, Coordinator, Quota
     public void unwatch() {}
 
     @Override
-    public Swept removeIdle(int most, long wallMs) {
+    public Swept removeIdle(int max, long wallMs) {
         return new Swept(0, true);
     }
 

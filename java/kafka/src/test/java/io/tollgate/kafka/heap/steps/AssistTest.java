@@ -14,14 +14,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The state is far above the last resort, and the budget's thread does not run. */
-class HelpTest {
+/** The state is far above the last resort, and the background thread does not run. */
+class AssistTest {
     private static final long NEW = 1L << 40;
-    private static final long MOST_BYTES_OF_HELP = 256 * 1_024;
+    private static final long MAX_ASSIST_BYTES = 256 * 1_024;
 
     @ParameterizedTest
     @CsvSource({"25000, false, false", "125000, false, false", "125000, true, false", "125000, true, true"})
-    void a_help_is_short_whatever_the_budget_and_frees_more_than_its_writer_adds(
+    void an_assist_is_short_whatever_the_budget_and_frees_more_than_its_writer_adds(
             int budget, boolean isFetcher, boolean hasExpired) {
         TinyBroker broker = new TinyBroker(budget);
         FakeLog full = broker.log("clicks");
@@ -35,15 +35,15 @@ class HelpTest {
             long before = broker.probe.usage().packed();
             broker.write(own, id, 0);
             long freed = before - broker.probe.usage().packed();
-            assertTrue(freed <= MOST_BYTES_OF_HELP, () -> "one write has freed " + freed + " bytes");
+            assertTrue(freed <= MAX_ASSIST_BYTES, () -> "one write has freed " + freed + " bytes");
         }
-        // One fetch appends many batches, so their helps together have to be short, too.
+        // One fetch appends many batches, so their assists together have to be short, too.
         long shrunk = atStart - broker.probe.usage().packed();
         assertTrue(shrunk > 0 && shrunk < 3L * added * FakeLog.PACKED_BYTES, "the state has shrunk by " + shrunk);
     }
 
     @Test
-    void a_writer_that_adds_little_does_not_help_however_much_its_log_holds() {
+    void a_writer_that_adds_little_does_not_assist_however_much_its_log_holds() {
         TinyBroker broker = new TinyBroker(10_000);
         FakeLog full = broker.log("clicks");
         broker.addPacked(full, 30_000, 0);
