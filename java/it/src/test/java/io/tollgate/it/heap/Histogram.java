@@ -31,7 +31,7 @@ record Histogram(Map<String, Long> bytes) {
         grown.compute("[B", (type, more) -> (long) Math.IEEEremainder(more, RAFT_BUFFER_BYTES));
         // Collectors fill their gaps with these.
         grown.keySet().removeIf(type -> type.contains("Filler"));
-        // The agent's table of the latest producers' owners has a limit of their own.
+        // The agent's table of the latest producers' owners has a limit of its own.
         grown.keySet().removeIf(type -> type.contains("ProducerOwners"));
         return new Histogram(grown);
     }

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.function.Executable;
 /**
  * The scenarios of {@code make test-schedules}. Most have more state than the last resort allows,
  * and enough of it can be evicted without harm. Keep them tiny, or a scheduler will not find the
- * one bad order. Each needs a row in scripts/plant-faults.
+ * one bad order. Each needs a row in tests/schedules/plant-faults.
  */
 public final class HeapRaces {
     private static final long NEW = 1_000;
