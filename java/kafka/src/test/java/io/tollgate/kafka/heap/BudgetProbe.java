@@ -117,11 +117,11 @@ public record BudgetProbe(HeapBudget budget) {
     /** @param watcher gets the partition and the producer ID of each evicted entry */
     @SuppressWarnings("unchecked")
     public void watchForgetter(ObjLongConsumer<String> watcher) throws ReflectiveOperationException {
-        Field field = Forgetter.class.getDeclaredField("gone");
+        Field field = Forgetter.class.getDeclaredField("onEviction");
         field.setAccessible(true);
-        ObjLongConsumer<TrackedLog> gone = (ObjLongConsumer<TrackedLog>) field.get(budget.forgetter);
+        ObjLongConsumer<TrackedLog> onEviction = (ObjLongConsumer<TrackedLog>) field.get(budget.forgetter);
         field.set(budget.forgetter, (ObjLongConsumer<TrackedLog>) (log, id) -> {
-            gone.accept(log, id);
+            onEviction.accept(log, id);
             watcher.accept(log.state().topic() + "-" + log.state().partition(), id);
         });
     }
