@@ -30,7 +30,7 @@ impl Window {
         self.now_ms.saturating_sub(start_ms) < self.window_ms
     }
 
-    /// Live, or a ghost: expired less than a layer period ago.
+    /// Whether a key or layer from `start_ms` is live, or expired less than a layer period ago.
     pub(crate) fn is_retained(self, start_ms: u64) -> bool {
         self.now_ms.saturating_sub(start_ms) < self.window_ms + self.period_ms
     }

@@ -89,7 +89,7 @@ impl Counts {
             }
             Plan::Record(record) if record.payment.is_some() => {
                 self.admitted += 1;
-                self.ghost_hits += u32::from(record.is_ghost);
+                self.ghost_hits += u32::from(record.is_recently_expired);
                 Outcome::Admitted
             }
             Plan::Known | Plan::SetBits(_) | Plan::Record(_) => {

@@ -88,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn expired_entries_are_used_again_and_ghosts_last() {
+    fn expired_entries_are_reused_and_recently_expired_ones_last() {
         let set = with_all(with_all(SmallSet::new(), 0..32, 0), 100..131, 50);
         let set = with_all(set, [200, 201], 460);
         assert_eq!((0..32).filter(|&key| set.recorded_ms(key) == Some(0)).count(), 31);

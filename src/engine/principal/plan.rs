@@ -90,7 +90,7 @@ pub(crate) struct Record {
     /// the caller already knows it.
     pub(crate) payment: Option<Payment>,
     source: Option<u64>,
-    pub(crate) is_ghost: bool,
+    pub(crate) is_recently_expired: bool,
 }
 
 impl Record {
@@ -193,14 +193,14 @@ impl State<'_> {
             let wait_ms = self.window.period_ms;
             return Ok(Plan::Refuse(Refusal::Memory, Refused { wait_ms, interval_ms: wait_ms }));
         }
-        let is_ghost = principal.keys.is_ghost(&lookup, self.window);
+        let is_recently_expired = principal.keys.is_recently_expired(&lookup, self.window);
         Ok(Plan::Record(Record {
             key: key.key,
             found: Found::Absent,
             destination,
             payment,
             source,
-            is_ghost,
+            is_recently_expired,
         }))
     }
 
@@ -211,9 +211,14 @@ impl State<'_> {
         Ok(match self.destination(lookup, attempt)? {
             Destination::NewestLayer(_) if found != Found::OlderInSet => Plan::SetBits(found),
             Destination::Nowhere if found != Found::Absent => Plan::Known,
-            destination => {
-                Plan::Record(Record { key, found, destination, payment: None, source: None, is_ghost: false })
-            }
+            destination => Plan::Record(Record {
+                key,
+                found,
+                destination,
+                payment: None,
+                source: None,
+                is_recently_expired: false,
+            }),
         })
     }
 

@@ -96,7 +96,7 @@ fn ghost_hits_count_what_was_forgotten_too_soon() {
         // Back after 50 minutes: expired for 5, a period is 11.25.
         assert_eq!(admitted(&engine, alice, 0..pids, 50 * 60_000), pids);
         assert_eq!(engine.stats(alice, 0).unwrap().ghost_hits, pids);
-        // Back after two hours: gone for longer than a period, no ghost.
+        // Back after two hours: gone for longer than a period, no ghost hit.
         assert_eq!(admitted(&engine, alice, 0..pids, 170 * 60_000), pids);
         assert_eq!(engine.stats(alice, 0).unwrap().ghost_hits, pids);
     }
@@ -164,8 +164,8 @@ fn each_outcome_has_its_counter() {
     // More IDs than a mebibyte holds. Those that `remember` takes in count as recorded again.
     let alice = engine.intern("alice", 3 * HOUR);
     remember(&engine, alice, 0..400_000, 3 * HOUR);
-    let [known, admitted, throttled, recorded, ghosts, overflows, evicted] = counted(3 * HOUR);
-    assert_eq!([known, admitted, throttled, ghosts, overflows], [2, 3, 1, 1, 1]);
+    let [known, admitted, throttled, recorded, ghost_hits, overflows, evicted] = counted(3 * HOUR);
+    assert_eq!([known, admitted, throttled, ghost_hits, overflows], [2, 3, 1, 1, 1]);
     assert!(recorded > 300_000 && evicted > 0, "{recorded} recorded, {evicted} evicted");
 }
 
@@ -212,7 +212,7 @@ fn returning(window_min: u64, layers: u32, every_min: u64) -> (u64, u64) {
 }
 
 #[test]
-fn ghosts_tell_that_a_longer_window_or_more_layers_would_help() {
+fn ghost_hits_tell_that_a_longer_window_or_more_layers_would_help() {
     let (short, short_again) = returning(45, 4, 50);
     let (hour, hour_again) = returning(60, 4, 50);
     let (finer, finer_again) = returning(60, 16, 50);

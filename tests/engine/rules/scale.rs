@@ -74,8 +74,8 @@ fn a_million_principals_at_the_default_limits() {
     let engine = a_million_principals(builder().build().unwrap());
     let totals = engine.totals(0);
     assert_eq!((totals.principals, totals.overflow_interns), (10_000, 990_000));
-    // After a window the ten thousand are gone, and one period later the ghosts of the overflow
-    // principal.
+    // After a window the ten thousand are gone, and one period later the recently expired keys of
+    // the overflow principal.
     engine.sweep(HOUR + PERIOD);
     let after = engine.totals(HOUR + PERIOD);
     assert_eq!((after.principals, after.stats.layers, after.stats.live_pids), (0, 0, 0));
