@@ -3,7 +3,7 @@
 //! Nobody has said how many keys will come. So a principal starts with what its quota allows, and
 //! its first layers grow in steps of two. src/engine/maintenance/mod.rs finds the memory.
 
-use super::{Keys, SMALL_CAPACITY};
+use super::{Keys, EXACT_SET_CAPACITY};
 use crate::ring::growth::{first_shape, flood_bytes, with_margin, Demand, FullPeriod, LARGEST_LAYER_DIVISOR};
 use crate::ring::shape::{Shape, Sizing, BLOCK_BYTES};
 use crate::ring::Window;
@@ -73,7 +73,7 @@ impl SharedGrowth {
         let uses_set = keys
             .set()
             .is_none_or(|set| set.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms)));
-        let needed = planned.max(if uses_set { 2 * SMALL_CAPACITY as u64 } else { 0 });
+        let needed = planned.max(if uses_set { 2 * EXACT_SET_CAPACITY as u64 } else { 0 });
         let is_guess = least < needed && keys.ring.live(window).is_empty();
         if is_guess {
             return sizing.with_share_unused(shape_for(needed));

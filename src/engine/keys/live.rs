@@ -5,7 +5,7 @@
 //! layer is read first, so a key that moves between the layers of this value may count twice, but
 //! is not missed. If it moves to the layer of a newer value, no swap can follow on this one.
 
-use super::{Keys, Table, SMALL_CAPACITY};
+use super::{Keys, Table, EXACT_SET_CAPACITY};
 use crate::ring::{Cohort, Window};
 use crate::stats::Stats;
 
@@ -72,7 +72,7 @@ impl Keys {
     pub(crate) fn stats(&self, window: Window) -> Stats {
         let live_pids = self.live_count(window);
         let layers = self.ring.live(window);
-        let exact_capacity = self.table().map_or(SMALL_CAPACITY as u64, Table::capacity);
+        let exact_capacity = self.table().map_or(EXACT_SET_CAPACITY as u64, Table::capacity);
         let fill = match layers.first() {
             Some(newest) => self.ring.recorded_in(0) as f64 / newest.info.shape.capacity as f64,
             None => live_pids as f64 / exact_capacity.max(live_pids) as f64,

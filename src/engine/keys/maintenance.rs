@@ -1,6 +1,6 @@
 //! Adds layers and the table to a principal's keys, and drops the parts that have expired.
 
-use super::small::SmallSet;
+use super::exact_set::ExactSet;
 use super::table::Table;
 use super::{Exact, Keys};
 use crate::ring::{Layer, Window};
@@ -40,7 +40,7 @@ impl Keys {
         match &mut self.exact {
             Exact::Set(set) => set.drop_expired(window),
             Exact::Table(table, set) if table.has_expired(window) => {
-                self.exact = Exact::Set(set.take().map_or_else(SmallSet::new, |set| *set));
+                self.exact = Exact::Set(set.take().map_or_else(ExactSet::new, |set| *set));
             }
             Exact::Table(_, set) => _ = set.take_if(|set| !set.has_live_key(window)),
         }

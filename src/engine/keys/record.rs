@@ -2,7 +2,7 @@
 
 use super::pending::Pending;
 use super::table::Word;
-use super::{Exact, Keys, Lookup, SMALL_CAPACITY};
+use super::{Exact, Keys, Lookup, EXACT_SET_CAPACITY};
 use crate::ring::{Place, Window};
 
 /// Where a key is recorded.
@@ -37,13 +37,13 @@ impl Keys {
     /// Whether a table takes a new key even without a key limit, as an exact set would.
     #[inline(always)]
     pub(crate) fn has_small_table(&self, window: Window) -> bool {
-        self.table().is_some_and(|table| table.live_count(window) < SMALL_CAPACITY as u64)
+        self.table().is_some_and(|table| table.live_count(window) < EXACT_SET_CAPACITY as u64)
             && self.ring.live(window).is_empty()
     }
 
     /// Whether the exact set takes a key, if no layer is live.
     pub(crate) fn fits_in_set(&self, key: u64, window: Window) -> bool {
-        matches!(&self.exact, Exact::Set(set) if set.has_room_for(key, window))
+        matches!(&self.exact, Exact::Set(set) if set.can_record(key, window))
     }
 
     pub(crate) fn record_in_set(&mut self, key: u64, window: Window) {

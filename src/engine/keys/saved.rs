@@ -4,7 +4,7 @@
 //! newest first. A restore that is short of memory keeps only the first ones. An exact set or a
 //! small table is no part, because its principal has paid for it.
 
-use super::small::SmallSet;
+use super::exact_set::ExactSet;
 use super::table::{SavedTable, Table, SLICES};
 use super::{Exact, Keys};
 use crate::memory::Budget;
@@ -13,7 +13,7 @@ use crate::snapshot::{Head, Reader, Writer};
 
 /// A principal's keys in a snapshot, before they take memory.
 pub(crate) struct SavedKeys<'a> {
-    set: SmallSet,
+    set: ExactSet,
     /// The newest first.
     layers: Vec<SavedLayer<'a>>,
     pub(crate) table: SavedTable<'a>,
@@ -30,7 +30,7 @@ impl Keys {
         // Keys move on while the bits are copied, so all counts are read first.
         let counts: Vec<_> = self.ring.counts().collect();
         writer.byte(self.ring.live(window).is_empty().into());
-        writer.list(self.set().into_iter().flat_map(SmallSet::entries).map(<[_; 2]>::from), Writer::numbers);
+        writer.list(self.set().into_iter().flat_map(ExactSet::entries).map(<[_; 2]>::from), Writer::numbers);
         writer.list(counts.into_iter(), |writer, (layer, counts)| {
             layer.write(writer, counts.moved, || counts.recorded);
         });
@@ -56,10 +56,10 @@ impl<'a> SavedKeys<'a> {
         for time_ms in of_set.chain(of_layers).chain(&mut table.starts_ms) {
             *time_ms = head.converted(*time_ms, window.period_ms);
         }
-        let mut set = SmallSet::new();
+        let mut set = ExactSet::new();
         for [key, recorded_ms] in entries {
             // A forged snapshot may hold more entries than a set, and loses them.
-            if window.is_retained(recorded_ms) && set.has_room_for(key, window.at(recorded_ms)) {
+            if window.is_retained(recorded_ms) && set.can_record(key, window.at(recorded_ms)) {
                 set.record(key, window.at(recorded_ms));
             }
         }

@@ -4,7 +4,7 @@
 //! quota, the engine has no other hint of how large the first layer should be.
 
 use crate::decision::Decision;
-use crate::engine::keys::SMALL_CAPACITY;
+use crate::engine::keys::EXACT_SET_CAPACITY;
 use crate::engine::principal::{PrincipalId, View};
 use crate::engine::Engine;
 use crate::ring::Layer;
@@ -34,7 +34,7 @@ impl Engine {
                 return None;
             }
             let keys = view.copy().keys;
-            let is_set_full = keys.live_count(window) >= SMALL_CAPACITY as u64;
+            let is_set_full = keys.live_count(window) >= EXACT_SET_CAPACITY as u64;
             is_set_full.then(|| self.growth.announced_layer(&keys, keys_per_window, window))
         };
         if let Some(shape) = self.view(id, first_layer).flatten() {

@@ -22,7 +22,7 @@ pub(crate) use plan::{Attempt, EndPlan, Missing, Operation, Plan};
 pub(crate) use state::State;
 pub(crate) use view::{Loaded, Published, View};
 
-use super::keys::{table, Keys, SMALL_CAPACITY};
+use super::keys::{table, Keys, EXACT_SET_CAPACITY};
 use crate::config::Config;
 use crate::quota::{sources::Sources, state::QuotaState, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::ring::Window;
@@ -136,7 +136,7 @@ impl Principal {
     /// principals prepay 64.
     pub(crate) fn prepaid_keys_for(key_limit: u64, config: &Config) -> u8 {
         let configured = config.default_key_limit().filter(|_| config.has_only_tables);
-        key_limit.max(configured.unwrap_or(NO_KEY_LIMIT)).clamp(1, SMALL_CAPACITY as u64) as u8
+        key_limit.max(configured.unwrap_or(NO_KEY_LIMIT)).clamp(1, EXACT_SET_CAPACITY as u64) as u8
     }
 
     /// Returns the bytes to reserve for a new principal, including its name and its prepaid keys.

@@ -7,7 +7,7 @@
 //! that a large one could have taken.
 
 use super::{page, periods, Table};
-use crate::engine::keys::small::SMALL_CAPACITY;
+use crate::engine::keys::exact_set::EXACT_SET_CAPACITY;
 use crate::memory::{Budget, Reservation};
 use crate::ring::{Window, WORDS};
 use crate::sync::Arc;
@@ -66,7 +66,7 @@ pub(crate) fn max_bytes(keys: u64, window: Window) -> u64 {
         // A little more than its capacity, for calls that race to enlarge it.
         _ => keys.saturating_mul(21) / 2,
     };
-    unpaid_bytes(of_pages, Capacity::new(SMALL_CAPACITY as u64, 1).bytes, window)
+    unpaid_bytes(of_pages, Capacity::new(EXACT_SET_CAPACITY as u64, 1).bytes, window)
 }
 
 impl Capacity {
@@ -123,7 +123,7 @@ impl Table {
 
     /// Makes room for the first keys of a limit that was raised, if that memory is free.
     pub(crate) fn follow_limit(&mut self, key_limit: u64, budget: &Budget, window: Window) {
-        let prepaid_keys = key_limit.min(SMALL_CAPACITY as u64);
+        let prepaid_keys = key_limit.min(EXACT_SET_CAPACITY as u64);
         if self.capacity.keys < prepaid_keys {
             self.reserve_anew(self.resize_to(prepaid_keys, window), budget, window);
         }

@@ -13,7 +13,7 @@ use super::periods::{Counts, Grid};
 use super::tree::Pages;
 use super::Table;
 use crate::config::MAX_MEMORY_BYTES;
-use crate::engine::keys::small::SMALL_CAPACITY;
+use crate::engine::keys::exact_set::EXACT_SET_CAPACITY;
 use crate::ring::Window;
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
@@ -91,7 +91,7 @@ impl Table {
 
 impl<'a> SavedTable<'a> {
     pub(crate) fn read(reader: &mut Reader<'a>) -> Option<Self> {
-        let prepaid_keys = reader.number_since(7)?.clamp(1, SMALL_CAPACITY as u64) as u8;
+        let prepaid_keys = reader.number_since(7)?.clamp(1, EXACT_SET_CAPACITY as u64) as u8;
         let capacity = Capacity { keys: reader.number_since(7)?, bytes: reader.number_since(7)? };
         if capacity.keys > capacity.bytes / size_of::<u64>() as u64 || capacity.bytes > MAX_MEMORY_BYTES {
             return None;

@@ -5,14 +5,14 @@ use crate::ring::Window;
 use crate::small_map::{SmallMap, INLINE};
 
 /// Two under a model checker, so that a set grows into a filter within the steps it can explore.
-pub(crate) const SMALL_CAPACITY: usize = if cfg!(tollgate_loom) { 2 } else { 64 };
+pub(crate) const EXACT_SET_CAPACITY: usize = if cfg!(tollgate_loom) { 2 } else { 64 };
 
-type RecordedTimes = SmallMap<u64, { SMALL_CAPACITY - INLINE }>;
+type RecordedTimes = SmallMap<u64, { EXACT_SET_CAPACITY - INLINE }>;
 
 #[derive(Clone)]
-pub(crate) struct SmallSet(RecordedTimes);
+pub(crate) struct ExactSet(RecordedTimes);
 
-impl SmallSet {
+impl ExactSet {
     pub(crate) fn new() -> Self {
         Self(RecordedTimes::new())
     }
@@ -33,13 +33,13 @@ impl SmallSet {
     }
 
     /// `false` if all entries are live, and hold other keys.
-    pub(crate) fn has_room_for(&self, key: u64, window: Window) -> bool {
+    pub(crate) fn can_record(&self, key: u64, window: Window) -> bool {
         !self.0.is_full()
-            || self.entries().any(|(held, recorded_ms)| held == key || !window.is_live(recorded_ms))
+            || self.entries().any(|(stored, recorded_ms)| stored == key || !window.is_live(recorded_ms))
     }
 
     pub(crate) fn record(&mut self, key: u64, window: Window) {
-        debug_assert!(self.has_room_for(key, window));
+        debug_assert!(self.can_record(key, window));
         self.drop_expired(window);
         let before_ms = self.recorded_ms(key);
         // An entry that can still show a ghost makes room only if nothing else does.
@@ -73,23 +73,23 @@ mod tests {
 
     const WINDOW: Window = Window { now_ms: 10, window_ms: 400, period_ms: 100 };
 
-    fn with_all(mut set: SmallSet, keys: impl IntoIterator<Item = u64>, now_ms: u64) -> SmallSet {
+    fn with_all(mut set: ExactSet, keys: impl IntoIterator<Item = u64>, now_ms: u64) -> ExactSet {
         keys.into_iter().for_each(|key| set.record(key, Window { now_ms, ..WINDOW }));
         set
     }
 
     #[test]
     fn sixty_four_keys_are_exact_and_the_next_is_refused() {
-        let set = with_all(SmallSet::new(), 0..64, 10);
-        assert!(!set.has_room_for(64, WINDOW) && set.has_room_for(63, WINDOW));
+        let set = with_all(ExactSet::new(), 0..64, 10);
+        assert!(!set.can_record(64, WINDOW) && set.can_record(63, WINDOW));
         assert!((0..64).all(|key| set.recorded_ms(key) == Some(10)));
         assert!((64..100_000).all(|key| set.recorded_ms(key).is_none()));
-        assert!(with_all(SmallSet::new(), [7], 10).recorded_ms(0).is_none());
+        assert!(with_all(ExactSet::new(), [7], 10).recorded_ms(0).is_none());
     }
 
     #[test]
     fn expired_entries_are_reused_and_recently_expired_ones_last() {
-        let set = with_all(with_all(SmallSet::new(), 0..32, 0), 100..131, 50);
+        let set = with_all(with_all(ExactSet::new(), 0..32, 0), 100..131, 50);
         let set = with_all(set, [200, 201], 460);
         assert_eq!((0..32).filter(|&key| set.recorded_ms(key) == Some(0)).count(), 31);
         let set = with_all(set, 300..331, 520);
@@ -99,7 +99,7 @@ mod tests {
 
     #[test]
     fn the_ends_of_time_are_legal() {
-        let set = with_all(with_all(SmallSet::new(), [1], 0), [2], u64::MAX);
+        let set = with_all(with_all(ExactSet::new(), [1], 0), [2], u64::MAX);
         assert_eq!((set.recorded_ms(2), set.recorded_ms(1)), (Some(u64::MAX), None));
     }
 }
