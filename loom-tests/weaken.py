@@ -64,7 +64,7 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      "racers_on_one_new_id racers_on_many_new_ids racers_on_one_new_id_in_a_table racers_on_one_unfinished_key "
      "the_key_that_took_the_last_place_is_not_refused renewed_keys_against_an_end"),
     ("the fast path takes no notice of an end", "engine/keys/table/page.rs",
-     r"!self.turn_mask\(\) ==", "!self.turn_mask() & !ENDED ==",
+     r"!self.generation_mask\(\) ==", "!self.generation_mask() & !ENDED ==",
      "a_key_whose_end_was_seen_is_not_known"),
     ("a descriptor is read relaxed", "engine/principal/view.rs",
      r"descriptor.load\(Acquire\)", "descriptor.load(Relaxed)",

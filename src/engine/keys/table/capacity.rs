@@ -72,7 +72,7 @@ pub(crate) fn max_bytes(keys: u64, window: Window) -> u64 {
 impl Capacity {
     pub(super) fn new(keys: u64, pages: u64) -> Self {
         let bytes = if pages == 1 && keys <= MAX_PAGE_KEYS {
-            page::bytes_for(1, page::roomy_buckets(keys))
+            page::bytes_for(1, page::preferred_buckets(keys))
         } else {
             // A key takes 10/9 words of a page. The rest lets all pages at once hold about three
             // standard deviations more than their share. The second sum is for shrunken pages.

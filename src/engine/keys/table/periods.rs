@@ -114,12 +114,12 @@ impl Counts {
     pub(super) fn add(&self, period: u64, keys: i64, number: u16) {
         let word = self.word_of(period);
         let old = word.load(Relaxed);
-        let (held, count) = self.unpack(old);
+        let (stored_period, count) = self.unpack(old);
         // A key that expired long ago is in no count.
-        if old >> NUMBER_SHIFT >= number.into() || period < held {
+        if old >> NUMBER_SHIFT >= number.into() || period < stored_period {
             return;
         }
-        let count = if period == held { count } else { 0 }.saturating_add_signed(keys);
+        let count = if period == stored_period { count } else { 0 }.saturating_add_signed(keys);
         let new = u64::from(number) << NUMBER_SHIFT | (period - self.base) << PERIOD_SHIFT | count;
         // Whoever reads this count with an older descriptor must find out that the descriptor has
         // changed.

@@ -107,7 +107,7 @@ impl<'a> SavedTable<'a> {
         }
         let covers_all = pages.first().map_or(starts_ms.is_empty(), |page| page.first == 0);
         let is_sorted = pages.iter().all(|page| page.first < page.end) && starts_ms.iter().rev().is_sorted();
-        let fits = pages.iter().all(|page| page::tight_buckets(page.words.len() as u64) < MAX_BUCKETS);
+        let fits = pages.iter().all(|page| page::min_buckets(page.words.len() as u64) < MAX_BUCKETS);
         (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages, prepaid_keys, capacity })
     }
 
@@ -148,7 +148,7 @@ impl<'a> SavedTable<'a> {
             let mut keys = 0;
             for (buckets, count) in buckets.iter_mut().zip(counts) {
                 keys += count;
-                *buckets += page::tight_buckets(keys);
+                *buckets += page::min_buckets(keys);
             }
         }
         let prepaid_bytes = Capacity::new(self.prepaid_keys.into(), 1).bytes;
@@ -186,7 +186,7 @@ impl<'a> SavedTable<'a> {
             let entry =
                 |(fingerprint, recorded_ms)| Entry { fingerprint, period: period_on(grid, recorded_ms) };
             let live = keys.map(entry).filter(|entry| entry.period >= ring.start);
-            let buckets = page::tight_buckets(saved.keys(slices).count() as u64);
+            let buckets = page::min_buckets(saved.keys(slices).count() as u64);
             Arc::new(Page::new(saved.first..saved.end, buckets, ring.clone(), live))
         };
         let pages: Vec<_> = self.pages.iter().map(build).collect();
@@ -247,8 +247,8 @@ mod tests {
                 let window = restored.at(now_ms);
                 let mut live_keys = 0;
                 for (age, &start_ms) in (0..).zip(&saved.starts_ms) {
-                    let held = table.as_ref().and_then(|table| table.find(hash(age), window));
-                    if held.is_some_and(|held| window.is_live(held.recorded_ms)) {
+                    let stored = table.as_ref().and_then(|table| table.find(hash(age), window));
+                    if stored.is_some_and(|stored| window.is_live(stored.recorded_ms)) {
                         prop_assert!(now_ms < start_ms + window_ms + period_ms, "too late");
                         live_keys += 1;
                     } else {
