@@ -163,7 +163,7 @@ impl Engine {
     fn refusal_for_memory(&self, view: &View<'_>, key: HashedKey) -> Option<Refusal> {
         let key_limit = view.key_limit().filter(|_| self.shortage.is_fresh(view.window.now_ms))?;
         let need = view.table()?.plan_rebuild(key.hash, key_limit, view.window)?;
-        (!self.budget.has_free(need.small.wanted_bytes)).then_some(Refusal::Memory)
+        (!self.budget.has_free(need.small.extra_bytes)).then_some(Refusal::Memory)
     }
 
     /// Returns whether [`track`](Self::track) would answer Known. Returns `false` for a stale

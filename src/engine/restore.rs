@@ -179,14 +179,14 @@ impl Engine {
     fn reserve_tables(&self, principals: &mut [Saved<'_>], window: Window) -> Option<()> {
         let bytes_with_capacity = |saved: &Saved<'_>| {
             let table = saved.principal.keys.table()?;
-            Some(table.bytes(window) + saved.keys.table.old_size(table, window).wanted_bytes)
+            Some(table.bytes(window) + saved.keys.table.resize_to_saved(table, window).extra_bytes)
         };
         let all_fit = self.budget.has_free(principals.iter().filter_map(bytes_with_capacity).sum());
         for Saved { principal, keys, .. } in principals {
             if let Some(table) = principal.keys.table_mut() {
                 let resize =
-                    if all_fit { keys.table.old_size(table, window) } else { table.same_size(window) };
-                table.reserve_anew(resize, &self.budget, window)?;
+                    if all_fit { keys.table.resize_to_saved(table, window) } else { table.same_size(window) };
+                table.replace_reservation(resize, &self.budget, window)?;
             }
         }
         Some(())

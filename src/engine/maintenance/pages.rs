@@ -44,9 +44,9 @@ impl Engine {
             return true;
         };
         drop(principal);
-        if let Some(memory) = self.budget.reserve(large.wanted_bytes) {
+        if let Some(memory) = self.budget.reserve(large.extra_bytes) {
             self.rebuild(id, Some(&page), large, Some(memory));
-        } else if let Some(memory) = self.reserve(small.wanted_bytes, WaitPolicy::Long) {
+        } else if let Some(memory) = self.reserve(small.extra_bytes, WaitPolicy::Long) {
             self.rebuild(id, Some(&page), small, Some(memory));
         } else {
             return false;
@@ -62,7 +62,7 @@ impl Engine {
                 return None;
             }
             let mut table = Table::empty(next.prepaid_keys.into(), window);
-            table.follow_limit(next.key_limit, &self.budget, window);
+            table.grow_to_limit(next.key_limit, &self.budget, window);
             next.keys.set_table(table, window);
             Some(())
         });

@@ -37,7 +37,7 @@ pub(super) struct Capacity {
 pub(crate) struct Resize {
     pub(super) from: Capacity,
     pub(super) to: Capacity,
-    pub(crate) wanted_bytes: u64,
+    pub(crate) extra_bytes: u64,
     pub(crate) freed_bytes: u64,
 }
 
@@ -51,22 +51,22 @@ pub(crate) fn prepaid_table_bytes(prepaid_keys: u64, window: Window) -> u64 {
 }
 
 /// What a table reserves itself for pages of so many bytes.
-pub(super) fn unpaid_bytes(of_pages: u64, prepaid_bytes: u64, window: Window) -> u64 {
-    const BYTES_OF_A_RESERVATION: u64 = 32;
-    match of_pages.saturating_sub(prepaid_bytes) {
+pub(super) fn bytes_beyond_prepaid(page_bytes: u64, prepaid_bytes: u64, window: Window) -> u64 {
+    const RESERVATION_BYTES: u64 = 32;
+    match page_bytes.saturating_sub(prepaid_bytes) {
         0 => 0,
-        rest => rest.saturating_add(BYTES_OF_A_RESERVATION + bytes_of_counts(window)),
+        rest => rest.saturating_add(RESERVATION_BYTES + bytes_of_counts(window)),
     }
 }
 
 /// The most bytes that the table of an `Engine` reserves under a limit of `keys`.
 pub(crate) fn max_bytes(keys: u64, window: Window) -> u64 {
-    let of_pages = match keys {
+    let page_bytes = match keys {
         ..=MAX_PAGE_KEYS => Capacity::new(keys, 1).bytes,
         // A little more than its capacity, for calls that race to enlarge it.
         _ => keys.saturating_mul(21) / 2,
     };
-    unpaid_bytes(of_pages, Capacity::new(EXACT_SET_CAPACITY as u64, 1).bytes, window)
+    bytes_beyond_prepaid(page_bytes, Capacity::new(EXACT_SET_CAPACITY as u64, 1).bytes, window)
 }
 
 impl Capacity {
@@ -76,8 +76,8 @@ impl Capacity {
         } else {
             // A key takes 10/9 words of a page. The rest lets all pages at once hold about three
             // standard deviations more than their share. The second sum is for shrunken pages.
-            let of_words = keys * (size_of::<page::Bucket>() / WORDS) as u64;
-            u64::max(of_words * 5 / 4, of_words * 19 / 16 + 768 * pages)
+            let word_bytes = keys * (size_of::<page::Bucket>() / WORDS) as u64;
+            u64::max(word_bytes * 5 / 4, word_bytes * 19 / 16 + 768 * pages)
         };
         Self { keys, bytes }
     }
@@ -86,7 +86,7 @@ impl Capacity {
 impl Table {
     /// What it reserves beyond its principal's memory.
     pub(crate) fn bytes(&self, window: Window) -> u64 {
-        unpaid_bytes(self.capacity.bytes, self.prepaid_bytes, window)
+        bytes_beyond_prepaid(self.capacity.bytes, self.prepaid_bytes, window)
     }
 
     pub(crate) fn has_grown(&self) -> bool {
@@ -95,11 +95,11 @@ impl Table {
 
     pub(super) fn resize(&self, to: Capacity, window: Window) -> Resize {
         let before = self.bytes(window);
-        let after = unpaid_bytes(to.bytes, self.prepaid_bytes, window);
+        let after = bytes_beyond_prepaid(to.bytes, self.prepaid_bytes, window);
         Resize {
             from: self.capacity,
             to,
-            wanted_bytes: after.saturating_sub(before),
+            extra_bytes: after.saturating_sub(before),
             freed_bytes: before.saturating_sub(after),
         }
     }
@@ -117,22 +117,27 @@ impl Table {
     }
 
     /// Adds the spare bytes that a restore may have left out.
-    pub(crate) fn top_up(&self, window: Window) -> Resize {
+    pub(crate) fn add_spare_bytes(&self, window: Window) -> Resize {
         self.resize_to(self.capacity.keys, window)
     }
 
     /// Makes room for the first keys of a limit that was raised, if that memory is free.
-    pub(crate) fn follow_limit(&mut self, key_limit: u64, budget: &Budget, window: Window) {
+    pub(crate) fn grow_to_limit(&mut self, key_limit: u64, budget: &Budget, window: Window) {
         let prepaid_keys = key_limit.min(EXACT_SET_CAPACITY as u64);
         if self.capacity.keys < prepaid_keys {
-            self.reserve_anew(self.resize_to(prepaid_keys, window), budget, window);
+            self.replace_reservation(self.resize_to(prepaid_keys, window), budget, window);
         }
     }
 
     /// Pays for the whole capacity with a reservation that no earlier value has. `None` without
     /// memory.
-    pub(crate) fn reserve_anew(&mut self, resize: Resize, budget: &Budget, window: Window) -> Option<()> {
-        let bytes = self.bytes(window) + resize.wanted_bytes;
+    pub(crate) fn replace_reservation(
+        &mut self,
+        resize: Resize,
+        budget: &Budget,
+        window: Window,
+    ) -> Option<()> {
+        let bytes = self.bytes(window) + resize.extra_bytes;
         if bytes > 0 {
             self.memory = Some(Arc::new(budget.reserve(bytes)?));
         }
@@ -142,17 +147,17 @@ impl Table {
 
     /// The reservation to correct once a resize is published. `None` while all is prepaid.
     pub(crate) fn memory(&mut self, resize: Resize, budget: &Budget) -> Option<Arc<Reservation>> {
-        if self.memory.is_none() && resize.wanted_bytes > 0 {
+        if self.memory.is_none() && resize.extra_bytes > 0 {
             self.memory = budget.reserve(0).map(Arc::new);
         }
         self.memory.clone()
     }
 
     /// A step for free memory, and one that is worth an eviction.
-    pub(super) fn large_and_small_step(&self, key_limit: u64, window: Window) -> [Resize; 2] {
-        let top_up = self.top_up(window);
-        if top_up.wanted_bytes > 0 {
-            return [top_up; 2];
+    pub(super) fn growth_steps(&self, key_limit: u64, window: Window) -> [Resize; 2] {
+        let spare = self.add_spare_bytes(window);
+        if spare.extra_bytes > 0 {
+            return [spare; 2];
         }
         let keys = self.capacity.keys;
         let more = if keys < key_limit {

@@ -27,7 +27,7 @@ pub(super) struct Grid {
 impl Grid {
     /// The grid on which a period begins at this time. It reaches back only for a window, because
     /// small numbers divide faster.
-    pub(super) fn through(start_ms: u64, window: Window) -> Self {
+    pub(super) fn aligned_to(start_ms: u64, window: Window) -> Self {
         let periods_before = (start_ms / window.period_ms).min(ring_length(window));
         Self { first_ms: start_ms - periods_before * window.period_ms }
     }
@@ -49,7 +49,7 @@ impl Grid {
     }
 
     /// From the oldest live period on, as many as the ring has words.
-    pub(super) fn ring(self, window: Window) -> Range<u64> {
+    pub(super) fn counted_periods(self, window: Window) -> Range<u64> {
         let oldest = self.oldest_live(window);
         oldest..oldest + ring_length(window)
     }

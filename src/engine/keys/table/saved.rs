@@ -7,7 +7,7 @@
 //! gets the period of the last moment at which it may have come. So it never expires too soon, and
 //! at most one period too late.
 
-use super::capacity::{unpaid_bytes, Capacity, Resize};
+use super::capacity::{bytes_beyond_prepaid, Capacity, Resize};
 use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS, MAX_BUCKETS};
 use super::periods::{Counts, Grid};
 use super::tree::Pages;
@@ -121,8 +121,8 @@ impl<'a> SavedTable<'a> {
     }
 
     /// A restored table has room only for its pages. This gives it the capacity that it had.
-    pub(crate) fn old_size(&self, table: &Table, window: Window) -> Resize {
-        let Some(Capacity { keys, bytes }) = self.capacity else { return table.top_up(window) };
+    pub(crate) fn resize_to_saved(&self, table: &Table, window: Window) -> Resize {
+        let Some(Capacity { keys, bytes }) = self.capacity else { return table.add_spare_bytes(window) };
         table.resize(
             Capacity { keys: keys.max(table.capacity.keys), bytes: bytes.max(table.capacity.bytes) },
             window,
@@ -154,8 +154,11 @@ impl<'a> SavedTable<'a> {
         let prepaid_bytes = Capacity::new(self.prepaid_keys.into(), 1).bytes;
         let mut bytes_before = 0;
         let cost = |buckets| {
-            let bytes =
-                unpaid_bytes(page::bytes_for(self.pages.len() as u64, buckets), prepaid_bytes, window);
+            let bytes = bytes_beyond_prepaid(
+                page::bytes_for(self.pages.len() as u64, buckets),
+                prepaid_bytes,
+                window,
+            );
             bytes - std::mem::replace(&mut bytes_before, bytes)
         };
         buckets.into_iter().map(cost).collect()
@@ -176,10 +179,10 @@ impl<'a> SavedTable<'a> {
                 .max()
         };
         let grid = times_ms()
-            .map(|time_ms| Grid::through(time_ms.min(taken_ms), window))
+            .map(|time_ms| Grid::aligned_to(time_ms.min(taken_ms), window))
             .min_by_key(longest_delay_ms)?;
 
-        let ring = grid.ring(window);
+        let ring = grid.counted_periods(window);
         let build = |saved: &SavedPage<'_>| {
             let keys =
                 saved.keys(slices).map(|(fingerprint, slice)| (fingerprint, starts_ms[slice / SLICES]));

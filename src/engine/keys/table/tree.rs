@@ -102,7 +102,7 @@ impl Pages {
     }
 
     /// Whether one is a clone of the other.
-    pub(super) fn is(&self, other: &Self) -> bool {
+    pub(super) fn is_same(&self, other: &Self) -> bool {
         match (&self.root, &other.root) {
             (Node::Leaf(own), Node::Leaf(others)) => Arc::ptr_eq(own, others),
             (Node::Branch(own), Node::Branch(others)) => Arc::ptr_eq(own, others),
