@@ -9,7 +9,7 @@
 //! Expired layers get memory only after all live ones. Expired principals, which a sweep would
 //! drop, get the slots and the memory that are left at the end.
 
-use super::keys::{table::SLICES, SavedKeys};
+use super::keys::{table::SLICES_PER_PERIOD, SavedKeys};
 use super::limits::ReservedForLimits;
 use super::principal::{Principal, PrincipalId};
 use super::registry::{Rows, SlotRef};
@@ -25,7 +25,7 @@ use std::collections::{BinaryHeap, HashSet};
 use std::io;
 
 /// A principal of a snapshot that has a slot, but no keys yet.
-struct Saved<'a> {
+struct SavedPrincipal<'a> {
     principal: Principal,
     last_call_ms: u64,
     keys: SavedKeys<'a>,
@@ -142,7 +142,7 @@ impl Engine {
         head: Head,
         window: Window,
         progress: &mut Progress<'a>,
-    ) -> Option<Vec<Saved<'a>>> {
+    ) -> Option<Vec<SavedPrincipal<'a>>> {
         let mut principals = Vec::new();
         reader.list(|reader| {
             principals.extend(self.read_principal(reader, head, window, progress)?);
@@ -154,20 +154,20 @@ impl Engine {
     /// Gives the principals the keys that fit into the free memory, and adds them to the registry.
     fn fill_and_insert(
         &mut self,
-        mut principals: Vec<Saved<'_>>,
+        mut principals: Vec<SavedPrincipal<'_>>,
         head: Head,
         window: Window,
         restored: &mut Restored,
     ) -> Option<()> {
-        share_out(self.budget.limit - self.budget.used(), &mut principals);
-        for Saved { principal, keys, parts, .. } in &mut principals {
+        distribute_memory(self.budget.limit - self.budget.used(), &mut principals);
+        for SavedPrincipal { principal, keys, parts, .. } in &mut principals {
             let whole = keys.layers_in(*parts);
             restored.layers += whole as u64;
             restored.layers_left_out += (keys.layers() - whole) as u64;
             principal.keys = keys.restore(*parts, head, window, &self.budget)?;
         }
         self.reserve_tables(&mut principals, window)?;
-        for Saved { mut principal, last_call_ms, .. } in principals {
+        for SavedPrincipal { mut principal, last_call_ms, .. } in principals {
             // Only now, because a higher key limit takes memory that is free.
             self.set_limits(&mut principal, self.limits.defaults(), window);
             self.registry.insert(principal, last_call_ms)?;
@@ -176,13 +176,13 @@ impl Engine {
     }
 
     /// All tables get their unused capacity, or none.
-    fn reserve_tables(&self, principals: &mut [Saved<'_>], window: Window) -> Option<()> {
-        let bytes_with_capacity = |saved: &Saved<'_>| {
+    fn reserve_tables(&self, principals: &mut [SavedPrincipal<'_>], window: Window) -> Option<()> {
+        let bytes_with_capacity = |saved: &SavedPrincipal<'_>| {
             let table = saved.principal.keys.table()?;
             Some(table.bytes(window) + saved.keys.table.resize_to_saved(table, window).extra_bytes)
         };
         let all_fit = self.budget.has_free(principals.iter().filter_map(bytes_with_capacity).sum());
-        for Saved { principal, keys, .. } in principals {
+        for SavedPrincipal { principal, keys, .. } in principals {
             if let Some(table) = principal.keys.table_mut() {
                 let resize =
                     if all_fit { keys.table.resize_to_saved(table, window) } else { table.same_size(window) };
@@ -203,7 +203,7 @@ impl Engine {
         head: Head,
         window: Window,
         progress: &mut Progress<'a>,
-    ) -> Option<Option<Saved<'a>>> {
+    ) -> Option<Option<SavedPrincipal<'a>>> {
         let name = str::from_utf8(reader.slice::<1>()?.as_flattened()).ok()?;
         let is_overflow = reader.flag()?;
         let rows = if reader.version >= 5 && reader.flag()? { Rows::MainOrSpare } else { Rows::Main };
@@ -244,7 +244,7 @@ impl Engine {
         empty.shared.re_recorded.store(re_recorded, Relaxed);
         empty.shared.ghost_hits.store(ghost_hits, Relaxed);
         let principal = Principal { quota_state, admitted, ..empty };
-        Some(Some(Saved { principal, last_call_ms, keys, parts: 0 }))
+        Some(Some(SavedPrincipal { principal, last_call_ms, keys, parts: 0 }))
     }
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
@@ -301,32 +301,32 @@ impl Engine {
 }
 
 /// Gives the principals the parts of their keys, while those fit into `free_bytes`.
-fn share_out(mut free_bytes: u64, principals: &mut [Saved<'_>]) {
+fn distribute_memory(mut free_bytes: u64, principals: &mut [SavedPrincipal<'_>]) {
     // The lowest turn comes first: a live part, then the earliest round, then the fewest bytes.
-    let turn = |saved: &Saved<'_>, given: u64, index: usize| {
+    let priority = |saved: &SavedPrincipal<'_>, given: u64, index: usize| {
         Reverse((saved.keys.is_expired(saved.parts), saved.keys.layers_in(saved.parts), given, index))
     };
     let mut waiting: BinaryHeap<_> =
-        principals.iter().enumerate().map(|(index, saved)| turn(saved, 0, index)).collect();
+        principals.iter().enumerate().map(|(index, saved)| priority(saved, 0, index)).collect();
     while let Some(Reverse((_, _, given, index))) = waiting.pop() {
         let saved = &mut principals[index];
-        if let Some(bytes) = saved.keys.cost_of(saved.parts).filter(|&bytes| bytes <= free_bytes) {
+        if let Some(bytes) = saved.keys.bytes_of(saved.parts).filter(|&bytes| bytes <= free_bytes) {
             free_bytes -= bytes;
             saved.parts += 1;
-            waiting.push(turn(saved, given + bytes, index));
+            waiting.push(priority(saved, given + bytes, index));
         }
     }
 }
 
 /// The memory of the restored engine and of the lists on the way, rounded up.
 fn max_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
-    /// A principal with its exact set, its `Saved`, and what its layers take beside their bits.
+    /// A principal with its exact set, its `SavedPrincipal`, and what its layers take beside their bits.
     const BYTES_PER_PRINCIPAL: u64 = 4096;
     let length = reader.rest.len() as u64;
     let saved_principals = Head::read(&mut reader).and_then(|_| reader.numbers()).map_or(0, |[count]| count);
     let slots = u64::from(config.max_principals());
-    let costs_of_slices = u64::from(config.layers() + 1) * (SLICES * size_of::<u64>()) as u64;
-    let principals = saved_principals.min(2 * slots) * (BYTES_PER_PRINCIPAL + costs_of_slices);
+    let slice_list_bytes = u64::from(config.layers() + 1) * (SLICES_PER_PERIOD * size_of::<u64>()) as u64;
+    let principals = saved_principals.min(2 * slots) * (BYTES_PER_PRINCIPAL + slice_list_bytes);
     // A page is a little larger than its keys.
     let keys = (length + length / 4).min(config.max_memory_bytes());
     BYTES_PER_ENGINE + config.bytes_of_slots(config.max_principals()) + principals + keys

@@ -5,7 +5,7 @@
 //! small table is no part, because its principal has paid for it.
 
 use super::exact_set::ExactSet;
-use super::table::{SavedTable, Table, SLICES};
+use super::table::{SavedTable, Table, SLICES_PER_PERIOD};
 use super::{Exact, Keys};
 use crate::memory::Budget;
 use crate::ring::{KeyHash, Layer, Ring, SavedLayer, Window};
@@ -18,7 +18,7 @@ pub(crate) struct SavedKeys<'a> {
     layers: Vec<SavedLayer<'a>>,
     pub(crate) table: SavedTable<'a>,
     /// The bytes of each part that is live or has just expired.
-    costs: Vec<u64>,
+    part_bytes: Vec<u64>,
     /// How many of these parts are slices of the table.
     live_slices: usize,
     /// How many of these parts are live. The others have expired less than a layer period ago.
@@ -65,27 +65,27 @@ impl<'a> SavedKeys<'a> {
         }
         if reader.version < 7 {
             // An exact set takes the memory of a full one.
-            let keys = if set.has_live_key(window) { u64::MAX } else { table.keys_of_only_page() };
+            let keys = if set.has_live_key(window) { u64::MAX } else { table.single_page_keys() };
             table.prepaid_keys = prepaid_keys_for(keys);
         }
-        let mut costs = if table.is_small() { Vec::new() } else { table.costs(window) };
-        let live_slices = costs.len();
+        let mut part_bytes = if table.is_prepaid() { Vec::new() } else { table.slice_bytes(window) };
+        let live_slices = part_bytes.len();
         let retained = layers.iter().take_while(|layer| window.is_retained(layer.start_ms));
-        costs.extend(retained.map(|layer| Layer::bytes_for(layer.shape)));
+        part_bytes.extend(retained.map(|layer| Layer::bytes_for(layer.shape)));
         let live_parts =
             live_slices + layers.iter().take_while(|layer| window.is_live(layer.start_ms)).count();
-        Some(Self { set, layers, table, costs, live_slices, live_parts })
+        Some(Self { set, layers, table, part_bytes, live_slices, live_parts })
     }
 
     /// All layers, expired ones too. A period of a large table counts as one.
     pub(crate) fn layers(&self) -> usize {
-        self.layers.len() + if self.table.is_small() { 0 } else { self.table.starts_ms.len() }
+        self.layers.len() + if self.table.is_prepaid() { 0 } else { self.table.starts_ms.len() }
     }
 
     /// How many of those the first `parts` hold whole.
     pub(crate) fn layers_in(&self, parts: usize) -> usize {
         let slices = parts.min(self.live_slices);
-        slices / SLICES + (parts - slices)
+        slices / SLICES_PER_PERIOD + (parts - slices)
     }
 
     pub(crate) fn is_expired(&self, part: usize) -> bool {
@@ -93,8 +93,8 @@ impl<'a> SavedKeys<'a> {
     }
 
     /// The bytes of a part. `None` if it is no longer retained, or there is no such part.
-    pub(crate) fn cost_of(&self, part: usize) -> Option<u64> {
-        self.costs.get(part).copied()
+    pub(crate) fn bytes_of(&self, part: usize) -> Option<u64> {
+        self.part_bytes.get(part).copied()
     }
 
     /// The keys with the first `parts`. The layers reserve their memory here, and the table later.
@@ -105,7 +105,7 @@ impl<'a> SavedKeys<'a> {
         };
         let layers: Vec<_> =
             self.layers[..parts - slices].iter().map(|saved| saved.restore(empty)).collect::<Option<_>>()?;
-        let slices = if self.table.is_small() { self.table.live_slices(window) } else { slices };
+        let slices = if self.table.is_prepaid() { self.table.live_slices(window) } else { slices };
         let table = self.table.restore(slices, head.taken_ms.min(window.now_ms), window);
         let mut set = self.set.clone();
         for (key, recorded_ms) in self.set.entries() {

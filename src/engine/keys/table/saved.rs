@@ -22,7 +22,7 @@ use crate::sync::Arc;
 const MAX_PERIODS: usize = 512;
 
 /// The keys of a period are equally new. A restore can keep them in so many slices.
-pub(crate) const SLICES: usize = 32;
+pub(crate) const SLICES_PER_PERIOD: usize = 32;
 
 /// A table in a snapshot, before it takes memory.
 #[derive(Default)]
@@ -48,7 +48,7 @@ impl SavedPage<'_> {
         let keys = self.words.iter().map(|&word| {
             let word = u64::from_le_bytes(word);
             let age = (word >> FINGERPRINT_BITS) as usize;
-            (word % FINGERPRINTS, age * SLICES + word as usize % SLICES)
+            (word % FINGERPRINTS, age * SLICES_PER_PERIOD + word as usize % SLICES_PER_PERIOD)
         });
         keys.filter(move |(fingerprint, slice)| {
             *slice < slices && (self.first..self.end).contains(fingerprint)
@@ -112,7 +112,7 @@ impl<'a> SavedTable<'a> {
     }
 
     /// Its keys, live or not. `u64::MAX` if it has several pages.
-    pub(crate) fn keys_of_only_page(&self) -> u64 {
+    pub(crate) fn single_page_keys(&self) -> u64 {
         match &self.pages[..] {
             [] => 0,
             [page] => page.words.len() as u64,
@@ -130,17 +130,17 @@ impl<'a> SavedTable<'a> {
     }
 
     /// Whether its principal's own memory pays for all of it.
-    pub(crate) fn is_small(&self) -> bool {
-        self.keys_of_only_page() <= self.prepaid_keys.into()
+    pub(crate) fn is_prepaid(&self) -> bool {
+        self.single_page_keys() <= self.prepaid_keys.into()
     }
 
     pub(crate) fn live_slices(&self, window: Window) -> usize {
         self.starts_ms.iter().take_while(|&&start_ms| window.is_live(start_ms)).take(MAX_PERIODS).count()
-            * SLICES
+            * SLICES_PER_PERIOD
     }
 
     /// For each slice of the live periods, the bytes that it takes beyond those of the newer ones.
-    pub(crate) fn costs(&self, window: Window) -> Vec<u64> {
+    pub(crate) fn slice_bytes(&self, window: Window) -> Vec<u64> {
         let mut buckets = vec![0; self.live_slices(window)];
         for page in &self.pages {
             let mut counts = vec![0; buckets.len()];
@@ -153,7 +153,7 @@ impl<'a> SavedTable<'a> {
         }
         let prepaid_bytes = Capacity::new(self.prepaid_keys.into(), 1).bytes;
         let mut bytes_before = 0;
-        let cost = |buckets| {
+        let added_bytes = |buckets| {
             let bytes = bytes_beyond_prepaid(
                 page::bytes_for(self.pages.len() as u64, buckets),
                 prepaid_bytes,
@@ -161,13 +161,13 @@ impl<'a> SavedTable<'a> {
             );
             bytes - std::mem::replace(&mut bytes_before, bytes)
         };
-        buckets.into_iter().map(cost).collect()
+        buckets.into_iter().map(added_bytes).collect()
     }
 
     /// The table with so many of the newest slices. No key has come after `taken_ms`. `None` if
     /// there is no slice. The table has not reserved its memory yet.
     pub(crate) fn restore(&self, slices: usize, taken_ms: u64, window: Window) -> Option<Table> {
-        let starts_ms = &self.starts_ms[..slices.div_ceil(SLICES)];
+        let starts_ms = &self.starts_ms[..slices.div_ceil(SLICES_PER_PERIOD)];
         let times_ms = || starts_ms.iter().copied();
         let period_on = |grid: Grid, recorded_ms: u64| {
             grid.current(window.at(recorded_ms.saturating_add(window.period_ms - 1).min(taken_ms)))
@@ -184,8 +184,9 @@ impl<'a> SavedTable<'a> {
 
         let ring = grid.counted_periods(window);
         let build = |saved: &SavedPage<'_>| {
-            let keys =
-                saved.keys(slices).map(|(fingerprint, slice)| (fingerprint, starts_ms[slice / SLICES]));
+            let keys = saved
+                .keys(slices)
+                .map(|(fingerprint, slice)| (fingerprint, starts_ms[slice / SLICES_PER_PERIOD]));
             let entry =
                 |(fingerprint, recorded_ms)| Entry { fingerprint, period: period_on(grid, recorded_ms) };
             let live = keys.map(entry).filter(|entry| entry.period >= ring.start);
