@@ -12,7 +12,7 @@ use crate::ring::Window;
 const START_DIVISOR: u64 = 8;
 /// An announced rate may be far above what comes, and many principals may have it. So its layer
 /// takes at most this part of the memory: 64 KiB by default.
-const ANNOUNCED_LAYER_DIVISOR: u64 = 1024;
+const EXPECTED_LAYER_DIVISOR: u64 = 1024;
 
 pub(crate) struct SharedGrowth {
     sizing: Sizing,
@@ -40,8 +40,8 @@ impl SharedGrowth {
         }
         let sizing = if per_hour.is_some() { &self.sizing.under_quota() } else { &self.sizing };
         let Some(period) = FullPeriod::of(&keys.ring, window) else {
-            let least = per_hour.map_or(1, |per_hour| self.start_capacity(per_hour, window.window_ms));
-            return Some((window.now_ms, self.first_layer(sizing, keys, least, used, window)));
+            let min_keys = per_hour.map_or(1, |per_hour| self.start_capacity(per_hour, window.window_ms));
+            return Some((window.now_ms, self.first_layer(sizing, keys, min_keys, used, window)));
         };
         // A quota ends a flood.
         let flood_bytes = if per_hour.is_some() { 0 } else { flood_bytes(self.limit, used) };
@@ -49,16 +49,21 @@ impl SharedGrowth {
     }
 
     /// The first layer of a principal that has none, and is expected to bring so many keys.
-    pub(crate) fn announced_layer(&self, keys: &Keys, keys_per_window: u64, window: Window) -> Shape {
-        let most = self.sizing.capacity_of(self.limit / ANNOUNCED_LAYER_DIVISOR, 0).max(1);
-        let least = keys_per_window.div_ceil(self.periods.into()).clamp(1, most);
-        self.first_layer(&self.sizing, keys, least, 0, window)
+    pub(crate) fn expected_layer(&self, keys: &Keys, keys_per_window: u64, window: Window) -> Shape {
+        let max_keys = self.sizing.capacity_of(self.limit / EXPECTED_LAYER_DIVISOR, 0).max(1);
+        let min_keys = keys_per_window.div_ceil(self.periods.into()).clamp(1, max_keys);
+        self.first_layer(&self.sizing, keys, min_keys, 0, window)
     }
 
-    fn first_layer(&self, sizing: &Sizing, keys: &Keys, least: u64, used: u64, window: Window) -> Shape {
+    fn first_layer(&self, sizing: &Sizing, keys: &Keys, min_keys: u64, used: u64, window: Window) -> Shape {
         let period_bytes = self.limit / (u64::from(self.periods) + 1);
         let shape_for = |needed: u64| {
-            first_shape(sizing, grid_capacity(least, needed), with_margin(needed).max(least), period_bytes)
+            first_shape(
+                sizing,
+                doubled_capacity(min_keys, needed),
+                with_margin(needed).max(min_keys),
+                period_bytes,
+            )
         };
         // The lesser of two periods leaves out a burst, whose size would fill the memory with empty
         // bits. But a period takes many layers to grow, so it gets room for another burst while
@@ -74,7 +79,7 @@ impl SharedGrowth {
             .set()
             .is_none_or(|set| set.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms)));
         let needed = planned.max(if uses_set { 2 * EXACT_SET_CAPACITY as u64 } else { 0 });
-        let is_guess = least < needed && keys.ring.live(window).is_empty();
+        let is_guess = min_keys < needed && keys.ring.live(window).is_empty();
         if is_guess {
             return sizing.with_share_unused(shape_for(needed));
         }
@@ -86,14 +91,14 @@ impl SharedGrowth {
     /// must not push out what others have recorded. A principal that does use it grows.
     fn start_capacity(&self, per_hour: f64, window_ms: u64) -> u64 {
         let hours = window_ms as f64 / 3_600_000.0;
-        let most = self.sizing.capacity_of(self.sizing.max_blocks * BLOCK_BYTES, 0) / START_DIVISOR;
-        ((per_hour * hours / f64::from(self.periods)).ceil() as u64).clamp(1, most.max(1))
+        let max_keys = self.sizing.capacity_of(self.sizing.max_blocks * BLOCK_BYTES, 0) / START_DIVISOR;
+        ((per_hour * hours / f64::from(self.periods)).ceil() as u64).clamp(1, max_keys.max(1))
     }
 }
 
 /// `start`, doubled until it holds `needed`. With these steps at most L + log2(peak/start) + 1
 /// layers are live.
-fn grid_capacity(start: u64, needed: u64) -> u64 {
+fn doubled_capacity(start: u64, needed: u64) -> u64 {
     start.saturating_mul(needed.div_ceil(start).checked_next_power_of_two().unwrap_or(u64::MAX))
 }
 
@@ -123,11 +128,11 @@ mod tests {
     }
 
     #[test]
-    fn grid_doubles_until_it_fits() {
-        assert_eq!(grid_capacity(25, 25), 25);
-        assert_eq!(grid_capacity(25, 26), 50);
-        assert_eq!(grid_capacity(25, 10_000), 12_800);
-        assert_eq!(grid_capacity(u64::MAX, 5), u64::MAX);
-        assert_eq!(grid_capacity(3, u64::MAX), u64::MAX);
+    fn capacity_doubles_until_it_fits() {
+        assert_eq!(doubled_capacity(25, 25), 25);
+        assert_eq!(doubled_capacity(25, 26), 50);
+        assert_eq!(doubled_capacity(25, 10_000), 12_800);
+        assert_eq!(doubled_capacity(u64::MAX, 5), u64::MAX);
+        assert_eq!(doubled_capacity(3, u64::MAX), u64::MAX);
     }
 }

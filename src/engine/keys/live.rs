@@ -48,21 +48,21 @@ impl Keys {
         self.live_since(0, window).count
     }
 
-    /// Milliseconds until at most `most` keys are live, if none comes again. 0 if that is so now.
+    /// Milliseconds until at most `max_keys` keys are live, if none comes again. 0 if that is so now.
     #[inline(always)]
-    pub(crate) fn wait_for_at_most(&self, most: u64, window: Window) -> u64 {
+    pub(crate) fn wait_for_at_most(&self, max_keys: u64, window: Window) -> u64 {
         let mut wait_ms = 0;
         let mut since_ms = 0;
         loop {
             let left = self.live_since(since_ms, window);
-            if left.count <= most {
+            if left.count <= max_keys {
                 return wait_ms;
             }
             wait_ms = window.window_ms - window.now_ms.saturating_sub(left.recorded_ms);
             // At least one key expires after that wait. If there is only one too many, that is
             // enough, and no second pass is needed.
             match left.recorded_ms.checked_add(1) {
-                Some(later_ms) if left.count - 1 > most => since_ms = later_ms,
+                Some(later_ms) if left.count - 1 > max_keys => since_ms = later_ms,
                 _ => return wait_ms,
             }
         }

@@ -13,7 +13,7 @@ pub(super) struct Pending {
 
 /// The word of `blocks` for a place, and its bit there.
 #[inline]
-fn mark_of(place: Place) -> (usize, u64) {
+fn block_bit(place: Place) -> (usize, u64) {
     (place.block / 64 % 16, 1 << (place.block % 64))
 }
 
@@ -25,7 +25,7 @@ impl Pending {
 
     #[inline]
     pub(super) fn push(&mut self, place: Place) {
-        let (word, bit) = mark_of(place);
+        let (word, bit) = block_bit(place);
         self.blocks[word] |= bit;
         self.places.push(place);
     }
@@ -33,9 +33,9 @@ impl Pending {
     /// Whether the layer will contain a key once these are set. That includes false positives, so
     /// that many keys in one call get the answers of one call each.
     #[inline]
-    pub(super) fn completes(&self, layer: &Layer, hash: KeyHash) -> bool {
+    pub(super) fn will_contain(&self, layer: &Layer, hash: KeyHash) -> bool {
         let place = layer.place_of(hash);
-        let (word, bit) = mark_of(place);
+        let (word, bit) = block_bit(place);
         let in_block = self.places.iter().copied().filter(|other| other.block == place.block);
         self.blocks[word] & bit != 0 && layer.contains_with(place, in_block)
     }

@@ -35,7 +35,7 @@ impl Engine {
             }
             let keys = view.copy().keys;
             let is_set_full = keys.live_count(window) >= EXACT_SET_CAPACITY as u64;
-            is_set_full.then(|| self.growth.announced_layer(&keys, keys_per_window, window))
+            is_set_full.then(|| self.growth.expected_layer(&keys, keys_per_window, window))
         };
         if let Some(shape) = self.view(id, first_layer).flatten() {
             if let Some(memory) = self.budget.reserve(Layer::bytes_for(shape)) {
