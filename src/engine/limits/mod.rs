@@ -17,10 +17,10 @@ use crate::ring::Window;
 use crate::sync::Ordering::{AcqRel, Acquire, Relaxed};
 use crate::sync::{Arc, AtomicU64, Swap};
 use crate::{config::Config, error::ConfigError, quota::Quota};
-use names::Names;
+use names::NameMap;
 
 /// The bytes of a name with limits of its own: key, value, and their place in the map.
-const BYTES_PER_OWN_QUOTA: u64 = 256;
+const NAME_ENTRY_BYTES: u64 = 256;
 
 /// What was set for one name. `None` means that the default holds.
 #[derive(Clone, Copy, Default, PartialEq)]
@@ -43,22 +43,22 @@ pub(super) struct EffectiveLimits {
 struct NameEntry {
     limits: OwnLimits,
     /// All later entries of the name share it.
-    place: Arc<Place>,
+    reservation: Arc<NameReservation>,
 }
 
 /// What a name with limits of its own takes.
-struct Place {
-    _one_of_the_names: Reservation,
+struct NameReservation {
+    _name_count: Reservation,
     memory: NameMemory,
 }
 
 pub(super) struct Limits {
-    default: Swap<Quota>,
+    default_quota: Swap<Quota>,
     default_key_limit: Swap<u64>,
     /// Their principals may come and go.
-    own: Names<NameEntry>,
+    own: NameMap<NameEntry>,
     /// Its limit is a number of names, not of bytes.
-    places: Budget,
+    name_count: Budget,
     changes: AtomicU64,
     pub(super) reserved: Option<ReservedForLimits>,
 }
@@ -66,10 +66,10 @@ pub(super) struct Limits {
 impl Limits {
     pub(super) fn new(config: &Config) -> Self {
         Self {
-            default: Swap::new(config.default_quota()),
+            default_quota: Swap::new(config.default_quota()),
             default_key_limit: Swap::new(config.default_key_limit()),
-            own: Names::new(config.max_principals(), config.seed()),
-            places: Budget::new(config.max_principals().into()),
+            own: NameMap::new(config.max_principals(), config.seed()),
+            name_count: Budget::new(config.max_principals().into()),
             changes: AtomicU64::new(0),
             reserved: None,
         }
@@ -78,7 +78,7 @@ impl Limits {
     /// Returns the bytes that the next restore is to reserve for the limits of names.
     pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
         self.reserved.as_ref().map_or(0, |reserved| reserved.bytes_to_save(last_call_ms, window))
-            + self.own.sum(|entry| entry.place.memory.bytes())
+            + self.own.sum(|entry| entry.reservation.memory.bytes())
     }
 
     pub(super) fn of(&self, name: &str) -> EffectiveLimits {
@@ -92,7 +92,7 @@ impl Limits {
     fn or_defaults(&self, own: OwnLimits) -> EffectiveLimits {
         let key_limit = own.key_limit.or_else(|| self.default_key_limit.load().as_deref().copied());
         EffectiveLimits {
-            quota: own.quota.unwrap_or_else(|| self.default.load().as_deref().copied()),
+            quota: own.quota.unwrap_or_else(|| self.default_quota.load().as_deref().copied()),
             key_limit: key_limit.unwrap_or(NO_KEY_LIMIT),
             is_own_quota: own.quota.is_some(),
             is_own_key_limit: own.key_limit.is_some(),
@@ -127,7 +127,7 @@ impl Engine {
     /// Removes the quota of a name, which puts it back under the default quota.
     pub fn clear_quota(&self, name: &str, now_ms: u64) {
         let cleared = self.change_own_limits(name, now_ms, |own| OwnLimits { quota: None, ..own });
-        debug_assert!(cleared.is_ok(), "less needs no place");
+        debug_assert!(cleared.is_ok(), "removing a limit reserves nothing");
     }
 
     /// Sets the quota of the overflow principal, and of all names that have none of their own.
@@ -136,7 +136,7 @@ impl Engine {
     /// This visits every principal. When it returns, the quota holds for all of them.
     pub fn set_default_quota(&self, quota: Option<Quota>, now_ms: u64) {
         self.time.advance(now_ms);
-        self.limits.default.store(quota);
+        self.limits.default_quota.store(quota);
         self.apply_defaults();
     }
 
@@ -182,7 +182,7 @@ impl Engine {
     /// Removes the key limit of a name, which puts it back under the default one.
     pub fn clear_key_limit(&self, name: &str, now_ms: u64) {
         let cleared = self.change_own_limits(name, now_ms, |own| OwnLimits { key_limit: None, ..own });
-        debug_assert!(cleared.is_ok(), "less needs no place");
+        debug_assert!(cleared.is_ok(), "removing a limit reserves nothing");
     }
 
     /// Sets the key limit of the overflow principal, and of all names that have none of their own.
@@ -216,11 +216,13 @@ impl Engine {
             if limits == OwnLimits::default() {
                 return None;
             }
-            let place = match (before, &reserved) {
-                (Some(NameEntry { place, .. }), _) | (None, Some(place)) => Arc::clone(place),
-                (None, None) => Arc::clone(reserved.insert(Arc::new(self.reserve_place(name)?))),
+            let reservation = match (before, &reserved) {
+                (Some(NameEntry { reservation, .. }), _) | (None, Some(reservation)) => {
+                    Arc::clone(reservation)
+                }
+                (None, None) => Arc::clone(reserved.insert(Arc::new(self.reserve_entry(name)?))),
             };
-            Some(NameEntry { limits, place })
+            Some(NameEntry { limits, reservation })
         });
         let sets_something = change(OwnLimits::default()) != OwnLimits::default();
         if sets_something && stored.is_none() {
@@ -238,12 +240,12 @@ impl Engine {
         self.registry.handles().for_each(|id| self.apply_limits(id));
     }
 
-    fn reserve_place(&self, name: &str) -> Option<Place> {
-        let bytes = BYTES_PER_OWN_QUOTA + name.len() as u64;
-        let kept_free = || self.limits.reserved.as_ref()?.memory.split_off(bytes);
-        Some(Place {
-            _one_of_the_names: self.limits.places.reserve(1)?,
-            memory: kept_free().or_else(|| self.reserve_for_name(bytes))?,
+    fn reserve_entry(&self, name: &str) -> Option<NameReservation> {
+        let bytes = NAME_ENTRY_BYTES + name.len() as u64;
+        let set_aside = || self.limits.reserved.as_ref()?.memory.split_off(bytes);
+        Some(NameReservation {
+            _name_count: self.limits.name_count.reserve(1)?,
+            memory: set_aside().or_else(|| self.reserve_for_name(bytes))?,
         })
     }
 

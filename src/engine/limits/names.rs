@@ -15,12 +15,12 @@ const NAMES_PER_BUCKET: u32 = 2;
 
 type Bucket<V> = Swap<Box<[(Arc<str>, V)]>>;
 
-pub(crate) struct Names<V> {
+pub(crate) struct NameMap<V> {
     buckets: Box<[Bucket<V>]>,
     seed: u64,
 }
 
-impl<V: Clone> Names<V> {
+impl<V: Clone> NameMap<V> {
     /// Takes any number of names, and is fast for up to `expected`.
     pub(crate) fn new(expected: u32, seed: u64) -> Self {
         let buckets = 0..expected.div_ceil(NAMES_PER_BUCKET);
@@ -34,7 +34,7 @@ impl<V: Clone> Names<V> {
     /// Wait-free.
     pub(crate) fn get<T>(&self, name: &str, read: impl FnOnce(&V) -> T) -> Option<T> {
         let bucket = self.bucket(name).load();
-        let (_, value) = bucket.as_ref()?.iter().find(|(held, _)| **held == *name)?;
+        let (_, value) = bucket.as_ref()?.iter().find(|(stored, _)| **stored == *name)?;
         Some(read(value))
     }
 
@@ -53,12 +53,12 @@ impl<V: Clone> Names<V> {
     pub(crate) fn update(&self, name: &Arc<str>, mut next: impl FnMut(Option<&V>) -> Option<V>) -> Option<V> {
         let bucket = self.bucket(name);
         loop {
-            let held = bucket.load();
-            let entries = held.as_deref().map_or(&[][..], |entries| &entries[..]);
-            let after = next(entries.iter().find(|(held, _)| held == name).map(|(_, value)| value));
-            let others = entries.iter().filter(|(held, _)| held != name).cloned();
+            let loaded = bucket.load();
+            let entries = loaded.as_deref().map_or(&[][..], |entries| &entries[..]);
+            let after = next(entries.iter().find(|(stored, _)| stored == name).map(|(_, value)| value));
+            let others = entries.iter().filter(|(stored, _)| stored != name).cloned();
             let changed: Box<[_]> = others.chain(after.clone().map(|value| (name.clone(), value))).collect();
-            if bucket.replace(&held, (!changed.is_empty()).then(|| Arc::new(changed))) {
+            if bucket.replace(&loaded, (!changed.is_empty()).then(|| Arc::new(changed))) {
                 return after;
             }
         }
@@ -71,7 +71,7 @@ mod tests {
 
     #[test]
     fn names_of_one_bucket_keep_their_values() {
-        let names = Names::new(1, 7);
+        let names = NameMap::new(1, 7);
         let keys: Vec<Arc<str>> = (0..50).map(|n| format!("name-{n}").into()).collect();
         for (n, key) in keys.iter().enumerate() {
             assert_eq!(names.update(key, |_| Some(n)), Some(n));
@@ -86,7 +86,7 @@ mod tests {
 
     #[test]
     fn updates_by_racing_threads_all_count() {
-        let names = Names::new(4, 7);
+        let names = NameMap::new(4, 7);
         let keys: Vec<Arc<str>> = (0..8).map(|n| format!("name-{n}").into()).collect();
         let work =
             || (0..8_000).for_each(|n| _ = names.update(&keys[n % 8], |count| Some(count.unwrap_or(&0) + 1)));
