@@ -1,14 +1,18 @@
-//! The periods of a table, and how many keys were last recorded in each.
+//! Numbers the periods of a table, and counts the keys that were last recorded in each.
 //!
-//! The periods follow each other without a gap, so the time tells the period, and no call has to
-//! begin one. The counts stand in a ring, in which a period takes the word of an expired one:
+//! A *period* is a fraction of the window. It is *live* for one window from its start, and then
+//! *expires* with its keys. A table's periods follow each other without a gap, on a [`Grid`]. So
+//! the time alone determines the current period, and no call has to begin one.
+//!
+//! The *counters* form a ring buffer, in which a new period reuses the counter of an expired one.
+//! Each counter is one atomic word:
 //!
 //! ```text
 //! | number of the last change: 15 bits | period, counted from `base`: 12 bits | keys: 37 bits |
 //! ```
 //!
-//! Several threads may count the same change. Its number lets only the first of them have an
-//! effect.
+//! A *change* records or removes one key, and has a sequence number. Several threads may try to
+//! count the same change. The number in the counter lets only the first of them have an effect.
 
 use crate::ring::{vector, Cohort, Window};
 use crate::sync::AtomicU64;
@@ -18,26 +22,27 @@ use std::ops::Range;
 const PERIOD_SHIFT: u32 = 37;
 const NUMBER_SHIFT: u32 = 49;
 
-/// Where the periods begin. The first one has the number 1.
+/// Converts between times and the numbers of a table's periods. Period 1 begins at `first_ms`.
 #[derive(Clone, Copy)]
 pub(super) struct Grid {
     first_ms: u64,
 }
 
 impl Grid {
-    /// The grid on which a period begins at this time. It reaches back only for a window, because
-    /// small numbers divide faster.
+    /// Returns a grid on which a period begins at `start_ms`. Its period 1 lies at most
+    /// [`ring_length`] periods before that, because small numbers divide faster.
     pub(super) fn aligned_to(start_ms: u64, window: Window) -> Self {
         let periods_before = (start_ms / window.period_ms).min(ring_length(window));
         Self { first_ms: start_ms - periods_before * window.period_ms }
     }
 
+    /// Returns the number of the period that contains `window.now_ms`.
     #[inline(always)]
     pub(super) fn current(self, window: Window) -> u64 {
         window.now_ms.saturating_sub(self.first_ms) / window.period_ms + 1
     }
 
-    /// Keys of earlier periods have expired.
+    /// Returns the number of the oldest live period. The keys of all earlier periods have expired.
     #[inline(always)]
     pub(super) fn oldest_live(self, window: Window) -> u64 {
         window.now_ms.checked_sub(self.first_ms + window.window_ms).map_or(1, |ms| ms / window.period_ms + 2)
@@ -48,27 +53,35 @@ impl Grid {
         self.first_ms + (period - 1) * window.period_ms
     }
 
-    /// From the oldest live period on, as many as the ring has words.
+    /// Returns the periods that the counters can hold now: [`ring_length`] periods, starting with
+    /// the oldest live one.
     pub(super) fn counted_periods(self, window: Window) -> Range<u64> {
         let oldest = self.oldest_live(window);
         oldest..oldest + ring_length(window)
     }
 }
 
-/// A power of two, so that a period finds its word without a division.
+/// Returns the number of counters: the periods in a window, rounded up to a power of two so that
+/// finding a period's counter takes no division.
 pub(super) fn ring_length(window: Window) -> u64 {
     window.window_ms.div_ceil(window.period_ms).next_power_of_two()
 }
 
-/// Each value of a principal has its own. A page runs out of stamps before a word runs out of bits
-/// for its period, and the copy of that page comes with a new value.
+/// The ring buffer of counters: for each period, the number of keys last recorded in it.
+///
+/// Each immutable version of a principal has its own `Counts`, with a new `base`. So the 12 bits
+/// for the period cannot overflow. The table's pages have fewer bits for a period, and must be
+/// replaced earlier. Replacing a page makes a new version.
 pub(super) struct Counts {
+    /// The last period that had expired when the counters were created. They store their periods
+    /// relative to it.
     base: u64,
     words: Box<[AtomicU64]>,
 }
 
 impl Counts {
-    /// `counts` has periods and their keys. Those outside the ring are left out.
+    /// Creates counters for the periods in `ring`, from pairs of a period and a number of keys.
+    /// Adds up the pairs of the same period, and ignores periods outside `ring`.
     pub(super) fn new(ring: Range<u64>, counts: impl Iterator<Item = (u64, u64)>) -> Self {
         let new = Self { base: ring.start - 1, words: ring.clone().map(|_| AtomicU64::new(0)).collect() };
         for (period, keys) in counts.filter(|(period, _)| ring.contains(period)) {
@@ -89,12 +102,14 @@ impl Counts {
         vector::prefetch_value(self.word_of(u64::MAX));
     }
 
+    /// Returns the period and the number of keys that a counter holds.
     #[inline(always)]
     fn unpack(&self, word: u64) -> (u64, u64) {
         (self.base + ((word % (1 << NUMBER_SHIFT)) >> PERIOD_SHIFT), word % (1 << PERIOD_SHIFT))
     }
 
-    /// The periods in which keys were recorded, and those keys that are still there. In no order.
+    /// Returns the period and the number of keys of each counter that has been used, in no
+    /// particular order. A period may have expired, and a number may be 0.
     #[inline(always)]
     pub(super) fn iter(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
         self.words
@@ -103,26 +118,28 @@ impl Counts {
             .filter(|&(period, _)| period > self.base)
     }
 
+    /// Returns the start time and the number of keys of each live period that has a counter.
     #[inline(always)]
     pub(super) fn live(&self, grid: Grid, window: Window) -> impl Iterator<Item = Cohort> + '_ {
         let cohort = move |(period, count)| Cohort { recorded_ms: grid.start_ms(period, window), count };
         self.iter().map(cohort).filter(move |cohort| window.is_live(cohort.recorded_ms))
     }
 
-    /// Counts one key more or less, once for the change with this number.
+    /// Adds `keys`, which is 1 or -1, to a period's counter. Does nothing if the counter already
+    /// includes the change with the sequence number `number`.
     #[inline(always)]
     pub(super) fn add(&self, period: u64, keys: i64, number: u16) {
         let word = self.word_of(period);
         let old = word.load(Relaxed);
         let (stored_period, count) = self.unpack(old);
-        // A key that expired long ago is in no count.
+        // Skip a change that is counted already, and a period whose counter has been reused.
         if old >> NUMBER_SHIFT >= number.into() || period < stored_period {
             return;
         }
         let count = if period == stored_period { count } else { 0 }.saturating_add_signed(keys);
         let new = u64::from(number) << NUMBER_SHIFT | (period - self.base) << PERIOD_SHIFT | count;
-        // Whoever reads this count with an older descriptor must find out that the descriptor has
-        // changed.
+        // Release: a thread that reads this count after it has read an older descriptor of the
+        // principal must find out that the descriptor has changed.
         let _ = word.compare_exchange(old, new, Release, Relaxed);
     }
 }

@@ -1,10 +1,21 @@
-//! Writes a table into a snapshot, and reads it.
+//! Writes a principal's hash table of keys into a snapshot, and restores it.
 //!
-//! A snapshot has the live keys, but no counts. A restore counts the keys that it finds. So calls
-//! that go on while a snapshot is written can't make the two disagree.
+//! The table stores each key as a *fingerprint* (a hash) and the period in which the key was last
+//! recorded. A *period* is a fraction of the window, and its keys are *live* for one window from
+//! its start. A *page* holds the keys of one range of fingerprints. The table's *capacity* is the
+//! keys and bytes for which it has reserved memory. Its principal reserves the memory of the first,
+//! *prepaid* keys.
 //!
-//! The periods of older releases lie on no grid, nor do those of another window. Each of their keys
-//! gets the period of the last moment at which it may have come. So it never expires too soon, and
+//! A snapshot holds the live keys, but not their counts: a restore counts the keys that it finds.
+//! So calls that run while the snapshot is written cannot make the two disagree.
+//!
+//! A restore that is short of memory keeps only the newest keys. For that, it divides the keys of
+//! each period into *slices*, by the low bits of their fingerprints. Slices are numbered from the
+//! newest period to the oldest.
+//!
+//! A table's periods follow each other without a gap, on a *grid*. The saved periods may fit no
+//! grid, if they come from an older release or from another window length. Each key then gets the
+//! period of the last moment at which it may have been recorded. So it never expires too soon, and
 //! at most one period too late.
 
 use super::capacity::{bytes_beyond_prepaid, Capacity, Resize};
@@ -18,32 +29,38 @@ use crate::ring::Window;
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
 
-/// A window has at most 64 periods, but a restore may bring those of a shorter one.
+/// The maximum number of saved periods that a restore reads. A window has at most 64 periods, but
+/// the snapshot may come from an engine with shorter periods.
 const MAX_PERIODS: usize = 512;
 
-/// The keys of a period are equally new. A restore can keep them in so many slices.
+/// The number of slices into which a restore divides the keys of one period, so that it can keep a
+/// part of a period that does not fit whole.
 pub(crate) const SLICES_PER_PERIOD: usize = 32;
 
-/// A table in a snapshot, before it takes memory.
+/// A table as read from a snapshot. It borrows the snapshot's bytes, and has reserved no memory.
 #[derive(Default)]
 pub(crate) struct SavedTable<'a> {
-    /// When each period began, the newest first.
+    /// The start time of each saved period, the newest first.
     pub(crate) starts_ms: Vec<u64>,
     pages: Vec<SavedPage<'a>>,
-    /// Its principal pays for so many keys.
+    /// The number of keys for which the table's principal reserves the memory when it is created.
     pub(crate) prepaid_keys: u8,
-    /// `None` before version 7.
+    /// The capacity that the table had when it was saved. `None` before snapshot version 7.
     capacity: Option<Capacity>,
 }
 
+/// A page as read from a snapshot. It covers the fingerprints `first..end`.
 struct SavedPage<'a> {
     first: u64,
     end: u64,
+    /// One little-endian word for each key: the index of its period in [`SavedTable::starts_ms`] in
+    /// the high bits, and its fingerprint in the low 53.
     words: &'a [[u8; 8]],
 }
 
 impl SavedPage<'_> {
-    /// The fingerprint and the slice of each key in so many of the newest slices.
+    /// Returns the fingerprint and the slice number of each key in the newest `slices` slices.
+    /// Skips keys outside the page's range.
     fn keys(&self, slices: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
         let keys = self.words.iter().map(|&word| {
             let word = u64::from_le_bytes(word);
@@ -57,11 +74,13 @@ impl SavedPage<'_> {
 }
 
 impl Table {
+    /// Writes a table's capacity, live periods and live keys. Without a table, or with an expired
+    /// one, the lists of periods and pages are empty.
     pub(crate) fn write(table: Option<&Self>, writer: &mut Writer, prepaid_keys: u8, window: Window) {
         writer.numbers([prepaid_keys.into()]);
         writer.numbers(table.map_or([0, 0], |table| [table.capacity.keys, table.capacity.bytes]));
         let Some(table) = table.filter(|table| !table.has_expired(window)) else {
-            // Two empty lists.
+            // The lengths of two empty lists: the periods and the pages.
             writer.numbers([0, 0]);
             return;
         };
@@ -81,7 +100,7 @@ impl Table {
         writer.list(table.pages.iter(), |writer, page| {
             writer.numbers([page.fingerprints.start]);
             writer.list(page.entries_since(oldest), |writer, entry| {
-                // A call may have recorded the key since, in a period that the counts do not know.
+                // A concurrent call may have recorded the key in a period after `newest`.
                 let age = newest.saturating_sub(entry.period);
                 writer.numbers([age << FINGERPRINT_BITS | entry.fingerprint]);
             });
@@ -90,6 +109,7 @@ impl Table {
 }
 
 impl<'a> SavedTable<'a> {
+    /// Reads a table from a snapshot. Returns `None` if the bytes are truncated or inconsistent.
     pub(crate) fn read(reader: &mut Reader<'a>) -> Option<Self> {
         let prepaid_keys = reader.number_since(7)?.clamp(1, EXACT_SET_CAPACITY as u64) as u8;
         let capacity = Capacity { keys: reader.number_since(7)?, bytes: reader.number_since(7)? };
@@ -111,7 +131,8 @@ impl<'a> SavedTable<'a> {
         (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages, prepaid_keys, capacity })
     }
 
-    /// Its keys, live or not. `u64::MAX` if it has several pages.
+    /// Returns the number of saved keys, live or expired, if the table has at most one page.
+    /// Returns `u64::MAX` if it has several.
     pub(crate) fn single_page_keys(&self) -> u64 {
         match &self.pages[..] {
             [] => 0,
@@ -120,7 +141,9 @@ impl<'a> SavedTable<'a> {
         }
     }
 
-    /// A restored table has room only for its pages. This gives it the capacity that it had.
+    /// Plans the resize that gives the restored `table` the capacity that it had when it was saved.
+    /// Until then, the table has only the capacity that its restored keys need. If the snapshot
+    /// holds no capacity, the resize adds the usual spare bytes.
     pub(crate) fn resize_to_saved(&self, table: &Table, window: Window) -> Resize {
         let Some(Capacity { keys, bytes }) = self.capacity else { return table.add_spare_bytes(window) };
         table.resize(
@@ -129,17 +152,19 @@ impl<'a> SavedTable<'a> {
         )
     }
 
-    /// Whether its principal's own memory pays for all of it.
+    /// Whether all saved keys are prepaid, so that restoring the table takes no further memory.
     pub(crate) fn is_prepaid(&self) -> bool {
         self.single_page_keys() <= self.prepaid_keys.into()
     }
 
+    /// Returns the number of slices in the saved periods that are still live.
     pub(crate) fn live_slices(&self, window: Window) -> usize {
         self.starts_ms.iter().take_while(|&&start_ms| window.is_live(start_ms)).take(MAX_PERIODS).count()
             * SLICES_PER_PERIOD
     }
 
-    /// For each slice of the live periods, the bytes that it takes beyond those of the newer ones.
+    /// Returns, for each live slice, the additional bytes that the table must reserve to restore
+    /// that slice after all newer ones.
     pub(crate) fn slice_bytes(&self, window: Window) -> Vec<u64> {
         let mut buckets = vec![0; self.live_slices(window)];
         for page in &self.pages {
@@ -164,15 +189,16 @@ impl<'a> SavedTable<'a> {
         buckets.into_iter().map(added_bytes).collect()
     }
 
-    /// The table with so many of the newest slices. No key has come after `taken_ms`. `None` if
-    /// there is no slice. The table has not reserved its memory yet.
+    /// Builds a table from the newest `slices` slices, or returns `None` if `slices` is 0.
+    /// `taken_ms` is the time of the snapshot, after which no key was recorded. The caller must
+    /// still reserve the table's memory.
     pub(crate) fn restore(&self, slices: usize, taken_ms: u64, window: Window) -> Option<Table> {
         let starts_ms = &self.starts_ms[..slices.div_ceil(SLICES_PER_PERIOD)];
         let times_ms = || starts_ms.iter().copied();
         let period_on = |grid: Grid, recorded_ms: u64| {
             grid.current(window.at(recorded_ms.saturating_add(window.period_ms - 1).min(taken_ms)))
         };
-        // Of the grids through the saved starts, take the one that keeps no key for long.
+        // Try a grid aligned to each saved start, and take the one that delays expiry the least.
         let longest_delay_ms = |&grid: &Grid| {
             times_ms()
                 .map(|time_ms| grid.start_ms(period_on(grid, time_ms), window).saturating_sub(time_ms))
@@ -220,7 +246,8 @@ mod tests {
             ..Default::default()
         })]
 
-        /// Each period has one key, which may have come at any moment of it.
+        /// Saves one key for each period. The key may have been recorded at any moment of its
+        /// period.
         #[test]
         fn keys_of_periods_with_gaps_expire_not_too_soon_and_at_most_a_period_late(
             window_ms in 20..60_u64,

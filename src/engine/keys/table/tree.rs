@@ -1,19 +1,23 @@
-//! The pages of a table, as an immutable B-tree.
+//! An immutable B-tree that finds the page of a key in a table.
 //!
-//! To replace a page copies one short list on each level, and shares all others. One level holds a
-//! hundred thousand keys, and three hold a hundred million.
+//! A *page* is a small hash table for one range of *fingerprints*, which are hashes of keys. Its
+//! size is counted in *buckets* of eight keys. Replacing a page copies one branch on each level,
+//! and shares all other nodes. One level of branches holds a hundred thousand keys, and three hold
+//! a hundred million.
 
 use super::page::{self, Page};
 use crate::sync::Arc;
 
-/// The most entries of a list.
+/// The maximum number of children of a branch.
 const FAN_OUT: usize = 64;
 
-/// Sorted by their fingerprints. The first one begins with 0.
+/// All pages of a table, sorted by fingerprint. Their ranges cover all fingerprints, from 0 on.
 #[derive(Clone)]
 pub(crate) struct Pages {
     root: Node,
+    /// The number of pages.
     pub(super) count: u64,
+    /// The number of buckets in all pages together.
     pub(super) buckets: u64,
 }
 
@@ -23,14 +27,14 @@ enum Node {
     Branch(Arc<[Child]>),
 }
 
-/// A node, after its lowest fingerprint.
+/// A child of a branch: the lowest fingerprint that the child covers, and its node.
 type Child = (u64, Node);
 
 fn leaves(pages: &[Arc<Page>]) -> Vec<Child> {
     pages.iter().map(|page| (page.fingerprints.start, Node::Leaf(Arc::clone(page)))).collect()
 }
 
-/// As few branches as can hold the children, all about equally long.
+/// Groups `children` into as few branches as possible, all of about the same length.
 fn branches(children: &[Child]) -> Vec<Child> {
     let length = children.len().div_ceil(children.len().div_ceil(FAN_OUT));
     children.chunks(length).map(|list| (list[0].0, Node::Branch(list.into()))).collect()
@@ -43,14 +47,16 @@ fn root_over(mut nodes: Vec<Child>) -> Node {
     nodes.swap_remove(0).1
 }
 
-/// Most tables have one page, so this is not inlined.
+/// Returns the index of the child that covers `fingerprint`. This is not inlined, because most
+/// tables have only one page and never call it.
 #[inline(never)]
 fn index_of(children: &[Child], fingerprint: u64) -> usize {
     children[1..].partition_point(|(first, _)| *first <= fingerprint)
 }
 
 impl Node {
-    /// This node with new pages in place of one. It becomes two if it is too long then.
+    /// Returns a copy of this node in which `new` replaces the page that covered the same
+    /// fingerprints. The result is two nodes if one would have too many children.
     fn replacing(&self, new: &[Arc<Page>]) -> Vec<Child> {
         let Self::Branch(children) = self else { return leaves(new) };
         let index = index_of(children, new[0].fingerprints.start);
@@ -71,7 +77,7 @@ impl Pages {
         page::bytes_for(self.count, self.buckets)
     }
 
-    /// The page of a fingerprint.
+    /// Returns the page that covers `fingerprint`.
     #[inline(always)]
     pub(super) fn of(&self, fingerprint: u64) -> &Arc<Page> {
         let mut node = &self.root;
@@ -87,12 +93,13 @@ impl Pages {
         std::iter::successors(Some(self.of(0)), |page| Some(self.of(page.next()?)))
     }
 
-    /// `false` if the page has been replaced.
+    /// Whether `page` is in this tree, which means that it has not been replaced.
     pub(super) fn has(&self, page: &Arc<Page>) -> bool {
         Arc::ptr_eq(self.of(page.fingerprints.start), page)
     }
 
-    /// The tree with new pages in place of the old one. `None` if that has been replaced.
+    /// Returns a copy of the tree in which the pages `new` replace the page `old`. Returns `None`
+    /// if `old` has been replaced already.
     pub(super) fn replacing(&self, old: &Arc<Page>, new: &[Arc<Page>]) -> Option<Self> {
         self.has(old).then(|| Self {
             root: root_over(self.root.replacing(new)),
@@ -101,7 +108,7 @@ impl Pages {
         })
     }
 
-    /// Whether one is a clone of the other.
+    /// Whether both trees have the same root node, so that one is a clone of the other.
     pub(super) fn is_same(&self, other: &Self) -> bool {
         match (&self.root, &other.root) {
             (Node::Leaf(own), Node::Leaf(others)) => Arc::ptr_eq(own, others),
@@ -118,7 +125,8 @@ mod tests {
     use std::collections::BTreeSet;
     use xxhash_rust::xxh3::xxh3_64;
 
-    /// Through an engine, a third level would take over ten million keys.
+    /// Builds the tree directly, because an engine would need about ten million keys to reach a
+    /// third level.
     #[test]
     fn each_fingerprint_finds_its_page_through_three_levels() {
         let page = |range| Arc::new(Page::new(range, 2, 1..5, [].into_iter()));
