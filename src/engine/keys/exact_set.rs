@@ -1,10 +1,15 @@
-//! The exact set of a principal without a key limit: up to 64 keys, each with the time when it was
-//! last recorded. It has no false positives.
+//! The *exact set*, in which a principal without a key limit keeps its first 64 keys. Unlike a
+//! Bloom filter, it has no false positives.
+//!
+//! The set stores each key with the time at which it was last recorded. A key is *live* for one
+//! window from then. After that it is *recently expired* for one period, which is a fraction of the
+//! window. The set keeps such keys while it has space, for the statistic `ghost_hits`.
 
 use crate::ring::Window;
 use crate::small_map::{SmallMap, INLINE};
 
-/// Two under a model checker, so that a set grows into a filter within the steps it can explore.
+/// The maximum number of keys in an exact set. It is 2 under a model checker, so that a set grows
+/// into a Bloom filter within the few steps that the checker can explore.
 pub(crate) const EXACT_SET_CAPACITY: usize = if cfg!(tollgate_loom) { 2 } else { 64 };
 
 type RecordedTimes = SmallMap<u64, { EXACT_SET_CAPACITY - INLINE }>;
@@ -26,13 +31,15 @@ impl ExactSet {
         self.entries().any(|(_, recorded_ms)| window.is_live(recorded_ms))
     }
 
-    /// When a key was last recorded, however long ago.
+    /// Returns the time at which a key was last recorded, even if it has expired since. Returns
+    /// `None` if the key is not in the set.
     #[inline]
     pub(crate) fn recorded_ms(&self, key: u64) -> Option<u64> {
         self.0.get(key)
     }
 
-    /// `false` if all entries are live, and hold other keys.
+    /// Whether the set can record `key`: the set has a free or expired entry, or holds `key`
+    /// already.
     pub(crate) fn can_record(&self, key: u64, window: Window) -> bool {
         !self.0.is_full()
             || self.entries().any(|(stored, recorded_ms)| stored == key || !window.is_live(recorded_ms))
@@ -42,7 +49,7 @@ impl ExactSet {
         debug_assert!(self.can_record(key, window));
         self.drop_expired(window);
         let before_ms = self.recorded_ms(key);
-        // An entry that can still show a ghost makes room only if nothing else does.
+        // Evict a recently expired key only if the set has no free entry.
         if before_ms.is_none() && self.0.is_full() {
             if let Some((oldest, _)) = self.entries().min_by_key(|&(_, recorded_ms)| recorded_ms) {
                 self.0.remove(oldest);
@@ -56,12 +63,12 @@ impl ExactSet {
         self.0.remove(key);
     }
 
-    /// Drops the keys that are past their ghost period.
+    /// Removes the keys that are neither live nor recently expired.
     pub(crate) fn drop_expired(&mut self, window: Window) {
         self.0.retain(|recorded_ms| window.is_retained(recorded_ms));
     }
 
-    /// The keys, and when each was last recorded.
+    /// Returns each key with the time at which it was last recorded, including expired keys.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, u64)> + '_ {
         self.0.entries()
     }

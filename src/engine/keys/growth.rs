@@ -1,33 +1,45 @@
-//! Sizes the layers of an engine, whose principals share the memory.
+//! Chooses the size of each new Bloom filter *layer* in an engine, whose principals share one
+//! memory limit.
 //!
-//! Nobody has said how many keys will come. So a principal starts with what its quota allows, and
-//! its first layers grow in steps of two. src/engine/maintenance/mod.rs finds the memory.
+//! The window is divided into *periods*. Each period gets a first layer, and further ones if that
+//! fills up. A layer's *capacity* is the number of keys that it is sized for, and its [`Shape`]
+//! holds that capacity and its size. The *largest layer* normally takes an eighth of the memory.
+//!
+//! The engine is not told how many keys will come. So a principal starts with the capacity that its
+//! quota allows in one period, and the first layers of later periods have that capacity times a
+//! power of two. src/engine/maintenance/mod.rs finds the memory.
 
 use super::{Keys, EXACT_SET_CAPACITY};
 use crate::ring::growth::{first_shape, flood_bytes, with_margin, Demand, FullPeriod, LARGEST_LAYER_DIVISOR};
 use crate::ring::shape::{Shape, Sizing, BLOCK_BYTES};
 use crate::ring::Window;
 
-/// A principal starts with at most this part of the largest layer.
+/// The limit on a principal's starting capacity, as a divisor: 1/8 of the largest layer's capacity.
 const START_DIVISOR: u64 = 8;
-/// An announced rate may be far above what comes, and many principals may have it. So its layer
-/// takes at most this part of the memory: 64 KiB by default.
+/// The limit on a layer that is sized for keys which a caller only expects, as a divisor: 1/1024 of
+/// the memory limit, or 64 KiB by default. The expectation may be far too high, and many principals
+/// may have it.
 const EXPECTED_LAYER_DIVISOR: u64 = 1024;
 
+/// The rules that size the layers of all principals of one engine.
 pub(crate) struct SharedGrowth {
     sizing: Sizing,
+    /// The number of periods in a window.
     periods: u32,
+    /// The engine's memory limit in bytes.
     limit: u64,
 }
 
 impl SharedGrowth {
-    /// For a false-positive rate, a window of so many periods, and a memory of `limit` bytes.
+    /// Creates the rules for the false-positive rate `rate`, a window of `periods` periods, and a
+    /// memory limit of `limit` bytes.
     pub(crate) fn new(rate: f64, periods: u32, limit: u64) -> Self {
         Self { sizing: Sizing::new(rate, periods, limit / LARGEST_LAYER_DIVISOR), periods, limit }
     }
 
-    /// The start and the shape of a principal's next layer. `None` if its newest one has room.
-    /// `per_hour` is its quota, and `used` what the whole engine has taken of the memory.
+    /// Returns the start time and the shape of a principal's next layer, or `None` if the current
+    /// period's layer still has free capacity. `per_hour` is the principal's quota, and `used` is
+    /// the bytes that the whole engine has reserved.
     pub(crate) fn next_layer(
         &self,
         keys: &Keys,
@@ -43,18 +55,21 @@ impl SharedGrowth {
             let min_keys = per_hour.map_or(1, |per_hour| self.start_capacity(per_hour, window.window_ms));
             return Some((window.now_ms, self.first_layer(sizing, keys, min_keys, used, window)));
         };
-        // A quota ends a flood.
+        // A quota bounds a flood of keys, so such a principal needs no extra bytes for one.
         let flood_bytes = if per_hour.is_some() { 0 } else { flood_bytes(self.limit, used) };
         Some((period.start_ms, sizing.shape_after(&period.shapes, period.next_capacity(sizing, flood_bytes))))
     }
 
-    /// The first layer of a principal that has none, and is expected to bring so many keys.
+    /// Returns the shape of the first layer of a principal that has none, and whose caller expects
+    /// `keys_per_window` keys in each window.
     pub(crate) fn expected_layer(&self, keys: &Keys, keys_per_window: u64, window: Window) -> Shape {
         let max_keys = self.sizing.capacity_of(self.limit / EXPECTED_LAYER_DIVISOR, 0).max(1);
         let min_keys = keys_per_window.div_ceil(self.periods.into()).clamp(1, max_keys);
         self.first_layer(&self.sizing, keys, min_keys, 0, window)
     }
 
+    /// Returns the shape of a period's first layer. Its capacity follows the number of keys in the
+    /// earlier periods, and starts from `min_keys`.
     fn first_layer(&self, sizing: &Sizing, keys: &Keys, min_keys: u64, used: u64, window: Window) -> Shape {
         let period_bytes = self.limit / (u64::from(self.periods) + 1);
         let shape_for = |needed: u64| {
@@ -65,16 +80,16 @@ impl SharedGrowth {
                 period_bytes,
             )
         };
-        // The lesser of two periods leaves out a burst, whose size would fill the memory with empty
-        // bits. But a period takes many layers to grow, so it gets room for another burst while
-        // memory is plentiful.
+        // Planning for the smaller of the last two periods ignores a burst, whose size would fill
+        // the memory with empty bits. But a period that starts too small needs many layers to grow.
+        // So while memory is plentiful, plan for another burst.
         let demand = Demand::of(&keys.ring, window);
         let lasting = demand.lasting(if demand.is_second_whole { 2 } else { 1 });
         let was_burst = lasting < demand.busiest / 2;
         let is_plentiful = || shape_for(demand.busiest).bytes() <= self.limit.saturating_sub(used) / 2;
         let planned = if was_burst && !is_plentiful() { lasting } else { demand.busiest };
 
-        // An exact set that has overflowed has its keys to record again, and more will come.
+        // The keys of an exact set that has overflowed move to this layer, and more will come.
         let uses_set = keys
             .set()
             .is_none_or(|set| set.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms)));
@@ -86,9 +101,12 @@ impl SharedGrowth {
         shape_for(needed)
     }
 
-    /// The keys that a quota allows in one period, at least 1, and at most an eighth of the largest
-    /// layer. A quota may be far above what is used ("a billion: no limit"). What it would take
-    /// must not push out what others have recorded. A principal that does use it grows.
+    /// Returns the capacity with which a principal under a quota starts: the keys that the quota
+    /// allows in one period, at least 1, and at most an eighth of the largest layer.
+    ///
+    /// The maximum exists because a quota may be far above the real use, such as a billion to mean
+    /// "no limit". A layer of that size would evict the keys of other principals. A principal that
+    /// does use its quota gets larger layers later.
     fn start_capacity(&self, per_hour: f64, window_ms: u64) -> u64 {
         let hours = window_ms as f64 / 3_600_000.0;
         let max_keys = self.sizing.capacity_of(self.sizing.max_blocks * BLOCK_BYTES, 0) / START_DIVISOR;
@@ -96,8 +114,8 @@ impl SharedGrowth {
     }
 }
 
-/// `start`, doubled until it holds `needed`. With these steps at most L + log2(peak/start) + 1
-/// layers are live.
+/// Returns `start`, doubled until it is at least `needed`. With these steps, a window of L periods
+/// has at most L + log2(peak / start) + 1 live layers, where peak is the most keys in one period.
 fn doubled_capacity(start: u64, needed: u64) -> u64 {
     start.saturating_mul(needed.div_ceil(start).checked_next_power_of_two().unwrap_or(u64::MAX))
 }

@@ -1,17 +1,21 @@
-//! Counts the keys that a principal remembers, and calculates when there will be fewer.
+//! Counts a principal's *live* (unexpired) keys, and calculates when there will be fewer.
 //!
-//! A key counts once, where it was last recorded: in the exact set, in the table, or in a layer.
-//! When it is recorded again, the newer layer gains it and the older one loses it. The oldest
-//! layer is read first, so a key that moves between the layers of this value may count twice, but
-//! is not missed. If it moves to the layer of a newer value, no swap can follow on this one.
+//! A key counts once, in the store where it was last recorded: the exact set, the hash table, or a
+//! Bloom filter layer. When a key is recorded again, the newer layer gains it and the older one
+//! loses it. A *cohort* is a group of keys that share a recording time, and so expire together.
+//!
+//! Other threads may move keys during a count. The oldest layer is read first, so a key that moves
+//! between layers may count twice, but is not missed. A key can also move to a layer that only a
+//! newer version of the principal has. But then this version has been replaced, and no change that
+//! rests on its count can be published.
 
 use super::{Keys, Table, EXACT_SET_CAPACITY};
 use crate::ring::{Cohort, Window};
 use crate::stats::Stats;
 
 impl Keys {
-    /// Visits one cohort for each key of the exact set, for each period of the table, and for each
-    /// layer.
+    /// Calls `visit` with each cohort that is live and not empty. Each key of the exact set, each
+    /// period of the table and each layer is one cohort.
     #[inline(always)]
     fn for_each_cohort(&self, window: Window, mut visit: impl FnMut(Cohort)) {
         let mut visit = |recorded_ms, count| {
@@ -30,8 +34,8 @@ impl Keys {
         }
     }
 
-    /// The live keys that were recorded at `since_ms` or later, and when the oldest of them was.
-    /// The sum saturates, because a restored count may be any number.
+    /// Returns the number of live keys that were recorded at `since_ms` or later, and the recording
+    /// time of the oldest one. The number saturates, because a snapshot may hold any count.
     #[inline(always)]
     fn live_since(&self, since_ms: u64, window: Window) -> Cohort {
         let mut all = Cohort { recorded_ms: u64::MAX, count: 0 };
@@ -48,7 +52,8 @@ impl Keys {
         self.live_since(0, window).count
     }
 
-    /// Milliseconds until at most `max_keys` keys are live, if none comes again. 0 if that is so now.
+    /// Returns the milliseconds until at most `max_keys` keys are live, if no key is recorded
+    /// meanwhile. Returns 0 if that is true now.
     #[inline(always)]
     pub(crate) fn wait_for_at_most(&self, max_keys: u64, window: Window) -> u64 {
         let mut wait_ms = 0;
@@ -68,7 +73,8 @@ impl Keys {
         }
     }
 
-    /// The part of the statistics that follows from what is remembered.
+    /// Returns the statistics that describe the stored keys, such as their number and memory. The
+    /// other fields have their default values.
     pub(crate) fn stats(&self, window: Window) -> Stats {
         let live_pids = self.live_count(window);
         let layers = self.ring.live(window);

@@ -1,4 +1,8 @@
-//! Adds layers and the table to a principal's keys, and drops the parts that have expired.
+//! Adds stores to a principal's keys, and drops those that have expired.
+//!
+//! The stores are an *exact set* of up to 64 keys, Bloom filter *layers*, and a hash *table*. Keys
+//! are *live* for one window. After that they are *recently expired* for one period, which is a
+//! fraction of the window. Layers and the exact set keep such keys for the statistic `ghost_hits`.
 
 use super::exact_set::ExactSet;
 use super::table::Table;
@@ -6,7 +10,8 @@ use super::{Exact, Keys};
 use crate::ring::{Layer, Window};
 
 impl Keys {
-    /// A table that it replaces must have no live key.
+    /// Makes `table` the principal's table, and keeps the exact set only if it has a live key. If
+    /// this replaces another table, that table must have no live key.
     pub(crate) fn set_table(&mut self, table: Table, window: Window) {
         let set = self.set().filter(|set| set.has_live_key(window)).cloned();
         self.exact = Exact::Table(table, set.map(Box::new));
@@ -18,7 +23,7 @@ impl Keys {
         self.ring.add(layer.clone());
     }
 
-    /// Whether they take memory beyond their principal's own.
+    /// Whether the keys take more memory than the principal reserved when it was created.
     pub(crate) fn has_grown(&self) -> bool {
         !self.ring.is_empty()
             || matches!(&self.exact, Exact::Table(table, set) if table.has_grown() || set.is_some())
@@ -33,8 +38,9 @@ impl Keys {
             || set.as_ref().is_some_and(|set| !set.has_live_key(window))
     }
 
-    /// Drops the layers and the keys of the exact set that are past their ghost period. A table and
-    /// a set beside it go with their last live key.
+    /// Drops the layers, and the keys of the exact set, that are neither live nor recently expired.
+    /// Drops a table once all its periods have expired, and an exact set beside a table once the
+    /// set has no live key.
     pub(crate) fn drop_expired(&mut self, window: Window) {
         self.ring.keep_newest(self.ring.len() - self.ring.expired(window), window);
         match &mut self.exact {

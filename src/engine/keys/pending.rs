@@ -1,17 +1,22 @@
-//! The keys that one call of `track_many` adds to the newest layer.
+//! The *pending* keys: those that one call of `track_many` adds to a principal's newest Bloom
+//! filter layer, before their bits are set.
 //!
-//! All values of a principal share a layer's bits, so the call can set none before its swap. It
-//! lists the keys in the next value, whose first change is to set them.
+//! The call builds a new immutable version of the principal, and publishes it by compare-and-swap.
+//! All versions share a layer's bits, so the call must set none before that swap has succeeded. It
+//! lists the keys in the new version instead, and the first change to that version sets their bits.
+//!
+//! A key's [`Place`] is its *block* (one cache line of the layer) and its bits in that block.
 
 use crate::ring::{KeyHash, Layer, Place, GROUP};
 
 pub(super) struct Pending {
     pub(super) places: Vec<Place>,
-    /// A bit for the block of each place, modulo 1,024. It spares most lookups the whole list.
+    /// A bitmap of the blocks in `places`, by block number modulo 1,024. It lets most lookups skip
+    /// the scan of `places`.
     blocks: [u64; 16],
 }
 
-/// The word of `blocks` for a place, and its bit there.
+/// Returns the bit for a place's block in [`Pending::blocks`], as a word's index and a mask.
 #[inline]
 fn block_bit(place: Place) -> (usize, u64) {
     (place.block / 64 % 16, 1 << (place.block % 64))
@@ -30,8 +35,9 @@ impl Pending {
         self.places.push(place);
     }
 
-    /// Whether the layer will contain a key once these are set. That includes false positives, so
-    /// that many keys in one call get the answers of one call each.
+    /// Whether `layer` will contain a key once the pending bits are set. Returns `false` if no
+    /// pending key shares the key's block, so the caller must also search the layer itself. False
+    /// positives count, so that `track_many` gives the same answers as one call for each key.
     #[inline]
     pub(super) fn will_contain(&self, layer: &Layer, hash: KeyHash) -> bool {
         let place = layer.place_of(hash);

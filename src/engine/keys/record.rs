@@ -1,47 +1,57 @@
-//! Chooses where a key is recorded, and changes a value that is not published yet.
+//! Helps to choose where a principal records a key, and records it in a copy of the principal's
+//! keys that is not published yet.
+//!
+//! A key goes into one of three stores: the *exact set* of up to 64 keys, the newest Bloom filter
+//! *layer*, or the hash *table*, where it takes one *word* of a *page*. Keys and layers are *live*
+//! until they expire. A *pending* key is admitted to the newest layer, but its bits are not set
+//! yet.
 
 use super::pending::Pending;
 use super::table::Word;
 use super::{Exact, Keys, Lookup, EXACT_SET_CAPACITY};
 use crate::ring::{Place, Window};
 
-/// Where a key is recorded.
+/// The store in which a key is to be recorded, and the key's position there.
 #[derive(Clone, Copy)]
 pub(crate) enum Destination {
     Set,
     NewestLayer(Place),
     Table(Word),
-    /// There is no live layer or no page with room, and no memory for one.
+    /// The key cannot be recorded: it needs a new layer or a larger table, and there is no memory.
     Nowhere,
 }
 
-/// How many keys more than it has room for a layer takes.
+/// How far a call may fill the newest layer beyond the number of keys that it was sized for.
 #[derive(Clone, Copy, Default, PartialEq)]
 pub(crate) enum Overfill {
     #[default]
     None,
-    /// As many again, while another thread makes the next layer.
+    /// The layer may take up to twice its capacity, while another thread builds the next layer.
     Double,
-    /// Any number, because the call has added a layer, or found no memory for one. An overfull
-    /// layer has more false positives, which let traffic pass. A table is never overfilled.
+    /// The layer may take any number of keys, because the call has already added a layer, or has
+    /// found no memory for one. An overfull layer has more false positives, which let traffic pass.
+    /// A table is never overfilled.
     Any,
 }
 
 impl Keys {
-    /// `None` if there is no table, or it needs a page for the key.
+    /// Returns the word that would record a key in the table, without writing it. Returns `None` if
+    /// there is no table, or the table must first grow or rebuild the key's page.
     #[inline(always)]
     pub(crate) fn word_to_record(&self, lookup: &Lookup, window: Window) -> Option<Word> {
         self.table()?.word_to_record(lookup.key.hash, lookup.in_table, window)
     }
 
-    /// Whether a table takes a new key even without a key limit, as an exact set would.
+    /// Whether the principal has a table with fewer than 64 live keys, and no live layer. Such a
+    /// table takes new keys even without a key limit, in place of an exact set.
     #[inline(always)]
     pub(crate) fn has_small_table(&self, window: Window) -> bool {
         self.table().is_some_and(|table| table.live_count(window) < EXACT_SET_CAPACITY as u64)
             && self.ring.live(window).is_empty()
     }
 
-    /// Whether the exact set takes a key, if no layer is live.
+    /// Whether the principal has no table, and its exact set can record `key`. The caller checks
+    /// that no layer is live.
     pub(crate) fn fits_in_set(&self, key: u64, window: Window) -> bool {
         matches!(&self.exact, Exact::Set(set) if set.can_record(key, window))
     }
@@ -59,6 +69,7 @@ impl Keys {
         }
     }
 
+    /// Adds a pending key, and counts it in the newest layer.
     #[inline(always)]
     pub(crate) fn add_pending(&mut self, place: Place) {
         self.pending.get_or_insert_with(Pending::new).push(place);

@@ -1,8 +1,13 @@
-//! Writes what a principal remembers into a snapshot, and reads it.
+//! Writes the keys of one principal into a snapshot, and restores them.
 //!
-//! What is saved has *parts*: the slices of the table's periods, and then the layers, each the
-//! newest first. A restore that is short of memory keeps only the first ones. An exact set or a
-//! small table is no part, because its principal has paid for it.
+//! The keys are stored in an *exact set* of up to 64, in Bloom filter *layers*, and in a hash
+//! *table*. They expire by *period*, which is a fraction of the window, and are *live* until then.
+//!
+//! A restore divides the saved keys into *parts*, and keeps only the first parts if memory is
+//! short. The first parts are the table's *slices*, each with 1/32 of the keys of one period. Then
+//! each layer is one part. Both are ordered from the newest to the oldest. The exact set is always
+//! restored, and is not a part. Neither is a *prepaid* table, whose few keys fit into the memory
+//! that its principal reserves when it is created.
 
 use super::exact_set::ExactSet;
 use super::table::{SavedTable, Table, SLICES_PER_PERIOD};
@@ -11,23 +16,24 @@ use crate::memory::Budget;
 use crate::ring::{KeyHash, Layer, Ring, SavedLayer, Window};
 use crate::snapshot::{Head, Reader, Writer};
 
-/// A principal's keys in a snapshot, before they take memory.
+/// A principal's keys as read from a snapshot, before any memory is reserved for them.
 pub(crate) struct SavedKeys<'a> {
     set: ExactSet,
-    /// The newest first.
+    /// The saved layers, the newest first.
     layers: Vec<SavedLayer<'a>>,
     pub(crate) table: SavedTable<'a>,
-    /// The bytes of each part that is live or has just expired.
+    /// The bytes that each part needs. Layers that expired a period ago or earlier are left out.
     part_bytes: Vec<u64>,
-    /// How many of these parts are slices of the table.
+    /// The number of parts that are slices of the table. All of those are live.
     live_slices: usize,
-    /// How many of these parts are live. The others have expired less than a layer period ago.
+    /// The number of live parts. Any further parts are layers that expired less than a period ago.
     live_parts: usize,
 }
 
 impl Keys {
     pub(crate) fn write(&self, writer: &mut Writer, prepaid_keys: u8, window: Window) {
-        // Keys move on while the bits are copied, so all counts are read first.
+        // Other threads move keys to newer layers while the bits are copied, so read all counts
+        // first.
         let counts: Vec<_> = self.ring.counts().collect();
         writer.byte(self.ring.live(window).is_empty().into());
         writer.list(self.set().into_iter().flat_map(ExactSet::entries).map(<[_; 2]>::from), Writer::numbers);
@@ -39,7 +45,9 @@ impl Keys {
 }
 
 impl<'a> SavedKeys<'a> {
-    /// `prepaid_keys_for` tells what a principal with so many keys pays for, before version 7.
+    /// Reads a principal's keys, or returns `None` if the bytes are invalid. Snapshots before
+    /// version 7 do not say how many keys are prepaid, so `prepaid_keys_for` derives that from the
+    /// number of saved keys.
     pub(crate) fn read(
         reader: &mut Reader<'a>,
         head: Head,
@@ -64,7 +72,7 @@ impl<'a> SavedKeys<'a> {
             }
         }
         if reader.version < 7 {
-            // An exact set takes the memory of a full one.
+            // An exact set always takes the memory of 64 keys, so ask for the maximum.
             let keys = if set.has_live_key(window) { u64::MAX } else { table.single_page_keys() };
             table.prepaid_keys = prepaid_keys_for(keys);
         }
@@ -77,12 +85,13 @@ impl<'a> SavedKeys<'a> {
         Some(Self { set, layers, table, part_bytes, live_slices, live_parts })
     }
 
-    /// All layers, expired ones too. A period of a large table counts as one.
+    /// Returns the number of saved layers, including expired ones. Each period of a table that is
+    /// not prepaid counts as one layer.
     pub(crate) fn layers(&self) -> usize {
         self.layers.len() + if self.table.is_prepaid() { 0 } else { self.table.starts_ms.len() }
     }
 
-    /// How many of those the first `parts` hold whole.
+    /// Returns the number of layers and whole table periods in the first `parts` parts.
     pub(crate) fn layers_in(&self, parts: usize) -> usize {
         let slices = parts.min(self.live_slices);
         slices / SLICES_PER_PERIOD + (parts - slices)
@@ -92,12 +101,14 @@ impl<'a> SavedKeys<'a> {
         part >= self.live_parts
     }
 
-    /// The bytes of a part. `None` if it is no longer retained, or there is no such part.
+    /// Returns the bytes that the part with this index needs, or `None` if there is no such part.
     pub(crate) fn bytes_of(&self, part: usize) -> Option<u64> {
         self.part_bytes.get(part).copied()
     }
 
-    /// The keys with the first `parts`. The layers reserve their memory here, and the table later.
+    /// Builds the principal's keys from the exact set, a prepaid table and the first `parts` parts.
+    /// Reserves the memory of the layers, and returns `None` if that fails. The caller must still
+    /// reserve the memory of the table.
     pub(crate) fn restore(&self, parts: usize, head: Head, window: Window, budget: &Budget) -> Option<Keys> {
         let slices = parts.min(self.live_slices);
         let empty = |start_ms, shape| {
