@@ -1,13 +1,21 @@
-//! Saves an engine to a snapshot and restores it. src/snapshot.rs has the format.
+//! Saves an engine to a snapshot and restores it. src/snapshot.rs has the format. The *host* is
+//! the program that calls the engine.
 //!
-//! Principals are saved one by one while calls go on, and a restore builds them without a swap. It
-//! gives slots to all names first, and keeps memory free for their limits. Then it shares out what
-//! is left in rounds: the newest layer of each principal, then the next of each, and so on. Within
-//! a round, the principal that has least comes first. Last, the tables get their unused capacity
-//! back. So under the same memory limit, each principal has the memory that it had.
+//! A snapshot saves the principals one by one, while other calls continue. A restore builds each
+//! principal completely before it publishes it. The restore may have less memory than the saved
+//! keys need, so it hands out memory in this order:
 //!
-//! Expired layers get memory only after all live ones. Expired principals, which a sweep would
-//! drop, get the slots and the memory that are left at the end.
+//! 1. Each principal gets a *slot*, its place in the registry, and the memory for its name.
+//! 2. Memory is set aside for the limits of names, which the host will set again.
+//! 3. The keys get memory in *parts*. A part is one Bloom filter *layer*, or a slice of one
+//!    period's keys in a hash *table* (keys/saved.rs). This goes in rounds: the newest layer or
+//!    period of each principal, then the next of each, and so on. Within a round, the principal
+//!    with the fewest bytes comes first. Expired layers come after all live ones.
+//! 4. The tables get back their unused *capacity*: the memory that they had reserved for more keys.
+//!
+//! So under the same memory limit, each principal gets the memory that it had. *Expired*
+//! principals, which a sweep would drop, get only the slots and the memory that the *live* ones
+//! leave.
 
 use super::keys::{table::SLICES_PER_PERIOD, SavedKeys};
 use super::limits::ReservedForLimits;
@@ -24,33 +32,37 @@ use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};
 use std::io;
 
-/// A principal of a snapshot that has a slot, but no keys yet.
+/// A principal that is being restored. It has a slot, and its saved keys still wait for memory.
 struct SavedPrincipal<'a> {
     principal: Principal,
     last_call_ms: u64,
     keys: SavedKeys<'a>,
-    /// How many parts of its keys get memory.
+    /// The number of parts of the saved keys that have been granted memory.
     parts: usize,
 }
 
-/// The state of a restore, which reads the list of principals once for each [`Group`].
+/// The state of a restore, which makes one pass over the saved principals for each [`Group`].
 struct Progress<'a> {
+    /// The group that the current pass restores.
     group: Group,
-    /// Whether the snapshot has a principal of the other group.
+    /// Whether a pass has skipped a principal of the other group, so that a second pass is needed.
     has_skipped: bool,
+    /// The names that have been read so far, to detect duplicates.
     names: HashSet<&'a str>,
     restored: Restored,
 }
 
+/// The two groups of saved principals. A restore handles all live ones before the expired ones.
 #[derive(PartialEq)]
 enum Group {
     Live,
-    /// Principals that have had no call for a window, and whose quota is full.
+    /// Principals that have had no call for a window, and whose quota has refilled completely.
     Expired,
 }
 
 impl Engine {
-    /// Creates an engine that knows what a snapshot holds, and returns it with what could be kept.
+    /// Creates an engine from a snapshot, and returns it with the counts of what was restored and
+    /// what did not fit.
     ///
     /// The engine goes on with the snapshot's seed, not with the config's. `now_ms` is by the clock
     /// of the engine that made the snapshot. Set the quotas and key limits of names again, before
@@ -80,11 +92,13 @@ impl Engine {
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn restore(config: Config, snapshot: &[u8], now_ms: u64) -> Result<(Self, Restored), SnapshotError> {
-        // If the checksum fits and the contents do not, another program wrote this format.
+        // `Reader::new` verifies the checksum. So invalid contents come from another program that
+        // writes this format.
         Self::read(config, &mut Reader::new(snapshot)?, now_ms).ok_or(SnapshotError::Damaged)
     }
 
-    /// Like [`restore`](Self::restore), but first asks the system for the memory.
+    /// Creates an engine from a snapshot like [`restore`](Self::restore), but first checks that the
+    /// system can provide the memory.
     ///
     /// # Errors
     /// Returns `OutOfMemory` with the bytes that are needed, or `InvalidData` with a
@@ -107,8 +121,10 @@ impl Engine {
         Some((engine, restored))
     }
 
-    /// Not inlined, so that its stack and that of `new` are not needed at once. tollgate.h promises
-    /// that 16 kB are enough.
+    /// Restores all principals into this new engine. Returns `None` if the snapshot is invalid.
+    ///
+    /// This is not inlined, so that its stack frame and that of [`Engine::new`] are not needed at
+    /// once. tollgate.h promises that 16 kB of stack are enough.
     #[inline(never)]
     fn read_principals(&mut self, reader: &mut Reader<'_>, head: Head) -> Option<Restored> {
         let window = self.window(self.time.latest_ms());
@@ -135,7 +151,8 @@ impl Engine {
         Some(progress.restored)
     }
 
-    /// Returns the principals of the current group that have got a slot.
+    /// Reads all saved principals, and returns those of `progress.group` that got a slot. Returns
+    /// `None` if the snapshot is invalid.
     fn read_group<'a>(
         &self,
         reader: &mut Reader<'a>,
@@ -151,7 +168,8 @@ impl Engine {
         Some(principals)
     }
 
-    /// Gives the principals the keys that fit into the free memory, and adds them to the registry.
+    /// Restores as many of the principals' keys as fit into the free memory, and then adds the
+    /// principals to the registry.
     fn fill_and_insert(
         &mut self,
         mut principals: Vec<SavedPrincipal<'_>>,
@@ -168,14 +186,15 @@ impl Engine {
         }
         self.reserve_tables(&mut principals, window)?;
         for SavedPrincipal { mut principal, last_call_ms, .. } in principals {
-            // Only now, because a higher key limit takes memory that is free.
+            // Set the limits last, because a higher key limit grows the table into free memory.
             self.set_limits(&mut principal, self.limits.defaults(), window);
             self.registry.insert(principal, last_call_ms)?;
         }
         Some(())
     }
 
-    /// All tables get their unused capacity, or none.
+    /// Reserves the memory of the restored tables. If the saved capacities of all tables fit, each
+    /// table gets its saved capacity back. Otherwise each gets only what its restored keys need.
     fn reserve_tables(&self, principals: &mut [SavedPrincipal<'_>], window: Window) -> Option<()> {
         let bytes_with_capacity = |saved: &SavedPrincipal<'_>| {
             let table = saved.principal.keys.table()?;
@@ -196,7 +215,9 @@ impl Engine {
         Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?))
     }
 
-    /// `Some(None)` if the principal is left out, or belongs to the other group.
+    /// Reads one saved principal, and gives it a slot. Returns `None` if the snapshot is invalid.
+    /// Returns `Some(None)` if the principal is not in `progress.group`, gets no slot or memory, or
+    /// repeats a name.
     fn read_principal<'a>(
         &self,
         reader: &mut Reader<'a>,
@@ -249,9 +270,9 @@ impl Engine {
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
     ///
-    /// Calls may go on. A key that is admitted meanwhile may or may not be in the snapshot. A
-    /// restore sets no quota or key limit of a name, because the host keeps them. The seed is in
-    /// the bytes, so keep them secret.
+    /// Other calls may run meanwhile. A key that they admit may or may not be in the snapshot. A
+    /// restore sets no quota or key limit of a name, because the host keeps those. The bytes
+    /// contain the engine's seed, so keep them secret.
     ///
     /// # Panics
     /// Panics if the system has no memory for the bytes. [`try_snapshot`](Self::try_snapshot) does
@@ -261,7 +282,7 @@ impl Engine {
         self.try_snapshot(now_ms).unwrap_or_else(|error| panic!("{error}"))
     }
 
-    /// Like [`snapshot`](Self::snapshot), for a host that must go on without one.
+    /// Returns the same bytes as [`snapshot`](Self::snapshot), or an error if memory is short.
     ///
     /// # Errors
     /// Returns `OutOfMemory` if the system has no memory for the bytes.
@@ -300,9 +321,10 @@ impl Engine {
     }
 }
 
-/// Gives the principals the parts of their keys, while those fit into `free_bytes`.
+/// Decides how many parts of each principal's keys fit into `free_bytes`, and stores that number in
+/// its `parts`.
 fn distribute_memory(mut free_bytes: u64, principals: &mut [SavedPrincipal<'_>]) {
-    // The lowest turn comes first: a live part, then the earliest round, then the fewest bytes.
+    // The heap yields live parts first, then the earliest round, then the fewest bytes so far.
     let priority = |saved: &SavedPrincipal<'_>, given: u64, index: usize| {
         Reverse((saved.keys.is_expired(saved.parts), saved.keys.layers_in(saved.parts), given, index))
     };
@@ -318,16 +340,18 @@ fn distribute_memory(mut free_bytes: u64, principals: &mut [SavedPrincipal<'_>])
     }
 }
 
-/// The memory of the restored engine and of the lists on the way, rounded up.
+/// Returns an upper estimate of the bytes that a restore allocates: the new engine, and the
+/// temporary lists.
 fn max_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
-    /// A principal with its exact set, its `SavedPrincipal`, and what its layers take beside their bits.
+    /// The estimated bytes of one principal during a restore, including its exact set of up to 64
+    /// keys, its [`SavedPrincipal`], and the headers of its layers.
     const BYTES_PER_PRINCIPAL: u64 = 4096;
     let length = reader.rest.len() as u64;
     let saved_principals = Head::read(&mut reader).and_then(|_| reader.numbers()).map_or(0, |[count]| count);
     let slots = u64::from(config.max_principals());
     let slice_list_bytes = u64::from(config.layers() + 1) * (SLICES_PER_PERIOD * size_of::<u64>()) as u64;
     let principals = saved_principals.min(2 * slots) * (BYTES_PER_PRINCIPAL + slice_list_bytes);
-    // A page is a little larger than its keys.
+    // A table takes up to a quarter more memory than its keys take in the snapshot.
     let keys = (length + length / 4).min(config.max_memory_bytes());
     BYTES_PER_ENGINE + config.bytes_of_slots(config.max_principals()) + principals + keys
 }

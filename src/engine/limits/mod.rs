@@ -1,9 +1,18 @@
-//! Keeps quotas and key limits, as defaults and for names, and applies them to principals.
+//! Stores quotas and key limits, and applies them to principals.
 //!
-//! One thread stores a limit and then looks for its principals. Another one builds a principal with
-//! the limits that it reads, publishes it, and then asks whether any limit has changed. In between,
-//! each updates the count of changes with acquire and release. So the later one sees what the
-//! earlier one has stored, and applies the limit.
+//! A *quota* limits the rate of a principal's new keys, and a *key limit* the number of its active
+//! keys. Each has a default, and a name can have its *own* limits, whether or not a principal with
+//! that name exists. The *overflow principal*, which all names share that get no principal, always
+//! has the defaults.
+//!
+//! The *host* is the program that calls the engine. To *intern* a name is to look up or create its
+//! principal. A *layer period* is a fraction of the window for which keys are remembered.
+//!
+//! Setting a limit can race with creating a principal. One thread stores the limit and then looks
+//! for its principals. The other builds a principal with the limits that it reads, publishes it,
+//! and then checks whether any limit has changed. Between its two steps, each thread updates the
+//! *change counter* with acquire and release. So the later thread sees what the earlier one has
+//! stored, and applies the limit.
 
 mod names;
 mod reserved;
@@ -19,18 +28,19 @@ use crate::sync::{Arc, AtomicU64, Swap};
 use crate::{config::Config, error::ConfigError, quota::Quota};
 use names::NameMap;
 
-/// The bytes of a name with limits of its own: key, value, and their place in the map.
+/// The bytes reserved for each name that has its own limits, in addition to the name's length. They
+/// cover the name's entry in the map.
 const NAME_ENTRY_BYTES: u64 = 256;
 
-/// What was set for one name. `None` means that the default holds.
+/// The limits that were set for one name. A field that is `None` means that the default applies.
 #[derive(Clone, Copy, Default, PartialEq)]
 struct OwnLimits {
-    /// `Some(None)` exempts the name from the default.
+    /// The name's own quota. `Some(None)` means no quota, even if there is a default.
     quota: Option<Option<Quota>>,
     key_limit: Option<u64>,
 }
 
-/// The limits of one name, its own or the defaults.
+/// The limits that apply to one name: its own where it has them, and otherwise the defaults.
 #[derive(Clone, Copy)]
 pub(super) struct EffectiveLimits {
     pub(super) quota: Option<Quota>,
@@ -42,24 +52,31 @@ pub(super) struct EffectiveLimits {
 #[derive(Clone)]
 struct NameEntry {
     limits: OwnLimits,
-    /// All later entries of the name share it.
+    /// The reservation for this entry. When the name's limits change, the new entry shares it.
     reservation: Arc<NameReservation>,
 }
 
-/// What a name with limits of its own takes.
+/// What a name with its own limits reserves: one of the `max_principals` allowed names, and the
+/// memory of its entry.
 struct NameReservation {
     _name_count: Reservation,
     memory: NameMemory,
 }
 
+/// An engine's default limits, and the own limits of names.
 pub(super) struct Limits {
     default_quota: Swap<Quota>,
     default_key_limit: Swap<u64>,
-    /// Their principals may come and go.
+    /// The own limits of each name that has any. An entry stays when the name's principal is
+    /// dropped.
     own: NameMap<NameEntry>,
-    /// Its limit is a number of names, not of bytes.
+    /// Counts the names that have their own limits, up to `max_principals`. This budget's unit is
+    /// names, not bytes.
     name_count: Budget,
+    /// The change counter: the number of times that any limit was set or cleared.
     changes: AtomicU64,
+    /// The memory that a restore has set aside for the own limits of names, which will be set
+    /// again.
     pub(super) reserved: Option<ReservedForLimits>,
 }
 
@@ -75,7 +92,8 @@ impl Limits {
         }
     }
 
-    /// Returns the bytes that the next restore is to reserve for the limits of names.
+    /// Returns the bytes that a restore should set aside for the own limits of names. A snapshot
+    /// saves this number. `last_call_ms` is the time of the latest call of any principal.
     pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
         self.reserved.as_ref().map_or(0, |reserved| reserved.bytes_to_save(last_call_ms, window))
             + self.own.sum(|entry| entry.reservation.memory.bytes())
@@ -99,12 +117,14 @@ impl Limits {
         }
     }
 
-    /// Read it before the limits of a new principal, which must include each counted change.
+    /// Returns the change counter. Call this before reading the limits for a new principal: the
+    /// acquire ensures that those limits include every counted change.
     pub(super) fn changes(&self) -> u64 {
         self.changes.load(Acquire)
     }
 
-    /// Returns the count before. The head of this file explains the ordering.
+    /// Adds `count` to the change counter, and returns its previous value. The head of this file
+    /// explains the memory ordering.
     fn add_changes(&self, count: u64) -> u64 {
         self.changes.fetch_add(count, AcqRel)
     }
@@ -113,8 +133,8 @@ impl Limits {
 impl Engine {
     /// Sets the quota of a name, whether it is interned or not. `None` means no limit.
     ///
-    /// The quota holds from the next call. It starts with the tokens that the last quota left, even
-    /// if the name had no limit in between.
+    /// The quota applies from the next call. It starts with the tokens that the last quota left,
+    /// even if the name had no limit in between.
     ///
     /// # Errors
     /// Returns an error if `max_principals` names have a quota or a key limit already, or if there
@@ -133,7 +153,7 @@ impl Engine {
     /// Sets the quota of the overflow principal, and of all names that have none of their own.
     /// `None` means no limit.
     ///
-    /// This visits every principal. When it returns, the quota holds for all of them.
+    /// This visits every principal. When it returns, the quota applies to all of them.
     pub fn set_default_quota(&self, quota: Option<Quota>, now_ms: u64) {
         self.time.advance(now_ms);
         self.limits.default_quota.store(quota);
@@ -159,7 +179,8 @@ impl Engine {
     /// used. While the memory is full, such a use does not start their window again.
     ///
     /// # Errors
-    /// Returns an error if there is no room for the name, like [`set_quota`](Self::set_quota).
+    /// Returns an error if too many names have their own limits, or the memory is full, like
+    /// [`set_quota`](Self::set_quota).
     ///
     /// # Examples
     /// ```
@@ -188,20 +209,23 @@ impl Engine {
     /// Sets the key limit of the overflow principal, and of all names that have none of their own.
     /// `None` means no limit.
     ///
-    /// This visits every principal. When it returns, the limit holds for all of them.
+    /// This visits every principal. When it returns, the limit applies to all of them.
     pub fn set_default_key_limit(&self, limit: Option<u64>, now_ms: u64) {
         self.time.advance(now_ms);
         self.limits.default_key_limit.store(limit);
         self.apply_defaults();
     }
 
-    /// Returns the key limit in force. `None` if there is none, or the handle is stale.
+    /// Returns the key limit that applies to a principal. Returns `None` if there is no limit, or
+    /// the principal of this handle has been dropped.
     #[must_use]
     pub fn key_limit(&self, id: PrincipalId) -> Option<u64> {
         self.view(id, |view| view.key_limit())?
     }
 
-    /// A name has an entry while something is set for it.
+    /// Replaces a name's own limits by the result of `change`, and applies them to its principal,
+    /// if there is one. Removes the name's entry if no own limit is left. Fails if a new entry
+    /// would exceed the number of names or the memory.
     fn change_own_limits(
         &self,
         name: &str,
@@ -209,7 +233,8 @@ impl Engine {
         change: impl Fn(OwnLimits) -> OwnLimits,
     ) -> Result<(), ConfigError> {
         self.time.advance(now_ms);
-        // A second try must not reserve again: the first may have taken what was kept free.
+        // A retry must reuse the first try's reservation, which may have taken the memory that a
+        // restore had set aside.
         let mut reserved = None;
         let stored = self.limits.own.update(&name.into(), |before| {
             let limits = change(before.map(|before| before.limits).unwrap_or_default());
@@ -261,8 +286,12 @@ impl Engine {
         }
     }
 
-    /// Lists a principal that is in the index. `changes` is the count from before it was built, if
-    /// this thread has built it.
+    /// Finishes the creation of a principal: applies any limits that have changed meanwhile, and
+    /// then marks it as *listed*, so that callers can get its handle. The principal must be in the
+    /// registry's index already.
+    ///
+    /// `changes` is the change counter from before this thread built the principal, or `None` if
+    /// another thread built it.
     pub(super) fn list(&self, id: PrincipalId, changes: Option<u64>) {
         if Some(self.limits.add_changes(0)) != changes {
             self.apply_limits(id);
@@ -272,8 +301,11 @@ impl Engine {
         }
     }
 
-    /// The limits and the time are read after the value, and the value is replaced even if it has
-    /// those limits. So a thread that has read older ones fails with its swap.
+    /// Gives a principal the limits that now apply to its name.
+    ///
+    /// This reads the limits and the time after it has loaded the principal, and replaces the
+    /// principal even if it has those limits already. So the compare-and-swap of a thread that has
+    /// read older limits fails.
     fn apply_limits(&self, id: PrincipalId) {
         self.change(id, |next, window| {
             let limits = if next.has_name() { self.limits.of(&next.name) } else { self.limits.defaults() };
@@ -283,6 +315,7 @@ impl Engine {
         });
     }
 
+    /// Sets `limits` in `next`, a principal or a copy of one that is not published yet.
     pub(super) fn set_limits(&self, next: &mut Principal, limits: EffectiveLimits, window: Window) {
         next.key_limit = limits.key_limit;
         if let Some(table) = next.keys.table_mut() {

@@ -1,12 +1,12 @@
 //! A map from names to values, read and written without locks.
 //!
-//! The map is a fixed row of buckets, with one bucket for every two names that are expected. A
-//! bucket is an immutable list in a `Swap` cell. A change publishes a new list by compare-and-swap,
-//! and the last reader of the old one frees it. So names that come and go leave no memory behind,
-//! however many threads there are.
+//! The map is a fixed array of buckets, with one bucket for every two expected names. A bucket is
+//! an immutable list in an arc-swap cell ([`Swap`]). A change publishes a new list by
+//! compare-and-swap, and the last reader of the old list frees it. So names that come and go leave
+//! no memory behind, however many threads there are.
 //!
-//! Names that share a bucket cost a comparison each. A seeded hash chooses the bucket, so nobody
-//! can pick names that share one.
+//! Each further name in a bucket costs a lookup one comparison. A seeded hash chooses the bucket,
+//! so nobody can pick names that collide.
 
 use crate::sync::{Arc, Swap};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -21,7 +21,8 @@ pub(crate) struct NameMap<V> {
 }
 
 impl<V: Clone> NameMap<V> {
-    /// Takes any number of names, and is fast for up to `expected`.
+    /// Creates an empty map that is sized for `expected` names. The map takes more, but gets
+    /// slower.
     pub(crate) fn new(expected: u32, seed: u64) -> Self {
         let buckets = 0..expected.div_ceil(NAMES_PER_BUCKET);
         Self { buckets: buckets.map(|_| Bucket::new(None)).collect(), seed }
@@ -31,13 +32,14 @@ impl<V: Clone> NameMap<V> {
         &self.buckets[(xxh3_64_with_seed(name.as_bytes(), self.seed) % self.buckets.len() as u64) as usize]
     }
 
-    /// Wait-free.
+    /// Returns what `read` returns for a name's value, or `None` if the name is absent. Wait-free.
     pub(crate) fn get<T>(&self, name: &str, read: impl FnOnce(&V) -> T) -> Option<T> {
         let bucket = self.bucket(name).load();
         let (_, value) = bucket.as_ref()?.iter().find(|(stored, _)| **stored == *name)?;
         Some(read(value))
     }
 
+    /// Returns the sum of `number_of` over all values.
     pub(crate) fn sum(&self, number_of: impl Fn(&V) -> u64) -> u64 {
         let mut sum = 0;
         for bucket in &self.buckets {
@@ -48,8 +50,9 @@ impl<V: Clone> NameMap<V> {
         sum
     }
 
-    /// Replaces a name's value by what `next` makes of it; `None` removes it. Returns the new
-    /// value. Lock-free: `next` runs again if another thread was faster.
+    /// Replaces a name's value by the result of `next`, and returns that result. `next` gets the
+    /// old value, if any, and returns `None` to remove the name. Lock-free: `next` runs again if
+    /// another thread has changed the bucket meanwhile.
     pub(crate) fn update(&self, name: &Arc<str>, mut next: impl FnMut(Option<&V>) -> Option<V>) -> Option<V> {
         let bucket = self.bucket(name);
         loop {

@@ -1,19 +1,26 @@
-//! The memory that a restore reserves for the limits that the host will set again.
+//! The memory that a restore sets aside for the quotas and key limits of individual names.
 //!
-//! The host may never set them. So the reservation ends a window after the restore. A snapshot has
-//! no field for that time, and so it saves the reservation only until the engine's first call.
+//! A snapshot does not hold those limits. The *host*, the program that calls the engine, sets them
+//! again after the restore, and that must succeed even if the restored keys fill the memory.
+//!
+//! The host may never set them, so the reservation expires one window after the restore. A snapshot
+//! has no field for that time. So a snapshot saves the reservation only if no principal has had a
+//! call since the restore.
 
 use crate::memory::NameMemory;
 use crate::ring::Window;
 
+/// The memory that is still set aside for limits, and the time at which it was reserved.
 pub(in crate::engine) struct ReservedForLimits {
     pub(in crate::engine) memory: NameMemory,
-    /// The engine's time at the restore.
+    /// The time of the restore, by the engine's clock.
     pub(in crate::engine) restored_ms: u64,
 }
 
 impl ReservedForLimits {
-    /// Returns the bytes that a snapshot saves. `last_call_ms` is the latest call of any principal.
+    /// Returns the bytes of this reservation that a snapshot saves: all that are left, or 0 once
+    /// the reservation has expired or any principal has had a call since the restore.
+    /// `last_call_ms` is the time of the latest such call.
     pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
         if last_call_ms <= self.restored_ms && window.is_live(self.restored_ms) {
             self.memory.bytes()
@@ -22,7 +29,7 @@ impl ReservedForLimits {
         }
     }
 
-    /// Frees the memory that no limit has taken within a window.
+    /// Frees the rest of the reservation if a window has passed since the restore.
     pub(in crate::engine) fn free_if_expired(&self, window: Window) {
         let bytes = self.memory.bytes();
         if bytes > 0 && !window.is_live(self.restored_ms) {
