@@ -7,14 +7,16 @@
 //!
 //! 1. Each principal gets a *slot*, its place in the registry, and the memory for its name.
 //! 2. Memory is set aside for the limits of names, which the host will set again.
-//! 3. The keys get memory in *parts*. A part is one Bloom filter *layer*, or a slice of one
-//!    period's keys in a hash *table* (keys/saved.rs). This goes in rounds: the newest layer or
-//!    period of each principal, then the next of each, and so on. Within a round, the principal
-//!    with the fewest bytes comes first. Expired layers come after all live ones.
+//! 3. The keys get memory in *parts*. A part is one Bloom filter *layer*, or a slice of the keys of
+//!    the same age in a hash *table* (keys/saved.rs). The newest keys of all principals come first,
+//!    and expired keys last.
 //! 4. The tables get back their unused *capacity*: the memory that they had reserved for more keys.
 //!
-//! So under the same memory limit, each principal gets the memory that it had. *Expired*
-//! principals, which a sweep would drop, get only the slots and the memory that the *live* ones
+//! If the memory limit is unchanged, everything fits, and each principal gets the memory that it
+//! had.
+//!
+//! A principal is *expired* if it has been unused for a window and its quota has refilled. The
+//! others are *live*. Expired principals get only the slots and the memory that the live ones
 //! leave.
 
 use super::keys::{table::SLICES_PER_PERIOD, SavedKeys};
@@ -64,13 +66,16 @@ impl Engine {
     /// Creates an engine from a snapshot, and returns it with the counts of what was restored and
     /// what did not fit.
     ///
-    /// The engine goes on with the snapshot's seed, not with the config's. `now_ms` is by the clock
-    /// of the engine that made the snapshot. Set the quotas and key limits of names again, before
-    /// their first call. Each name then has the tokens that it would have without the restart.
+    /// The engine uses the snapshot's seed, not the config's. `now_ms` must come from the same
+    /// clock as the times that the saved engine was given.
+    ///
+    /// Set each name's quota and key limit again before you use the name. Its quota then allows as
+    /// many new keys as it would have without the restart.
     ///
     /// # Errors
-    /// Returns an error if the bytes are cut, damaged, or of another version. In that case, create
-    /// an empty engine with [`new`](Self::new), and keep the bytes if you may want them back.
+    /// Returns an error if the bytes are truncated or damaged, or have a format version that this
+    /// library cannot read. In that case, create an empty engine with [`new`](Self::new), and keep
+    /// the bytes if you may want them back.
     ///
     /// If the system has no memory for the engine, the process ends, as it does for any allocation
     /// in Rust. [`try_restore`](Self::try_restore) returns an error instead.
@@ -101,8 +106,9 @@ impl Engine {
     /// system can provide the memory.
     ///
     /// # Errors
-    /// Returns `OutOfMemory` with the bytes that are needed, or `InvalidData` with a
-    /// [`SnapshotError`] inside.
+    /// Returns `OutOfMemory` if the system has too little memory, with a message that says how many
+    /// bytes are needed. Returns `InvalidData`, which wraps a [`SnapshotError`], if the snapshot is
+    /// invalid.
     pub fn try_restore(config: Config, snapshot: &[u8], now_ms: u64) -> io::Result<(Self, Restored)> {
         let invalid = |error| io::Error::new(io::ErrorKind::InvalidData, error);
         let mut reader = Reader::new(snapshot).map_err(invalid)?;
@@ -270,9 +276,9 @@ impl Engine {
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
     ///
-    /// Other calls may run meanwhile. A key that they admit may or may not be in the snapshot. A
-    /// restore sets no quota or key limit of a name, because the host keeps those. The bytes
-    /// contain the engine's seed, so keep them secret.
+    /// Other calls may run meanwhile. A key that they admit may or may not be in the snapshot. The
+    /// host must keep the quotas and key limits of names itself, and set them again after a
+    /// restore. The bytes contain the engine's seed, so keep them secret.
     ///
     /// # Panics
     /// Panics if the system has no memory for the bytes. [`try_snapshot`](Self::try_snapshot) does
@@ -324,7 +330,9 @@ impl Engine {
 /// Decides how many parts of each principal's keys fit into `free_bytes`, and stores that number in
 /// its `parts`.
 fn distribute_memory(mut free_bytes: u64, principals: &mut [SavedPrincipal<'_>]) {
-    // The heap yields live parts first, then the earliest round, then the fewest bytes so far.
+    // Memory is handed out in rounds: the newest layer or table period of each principal, then the
+    // next of each, and so on. The heap yields live parts first, then the earliest round, then the
+    // principal with the fewest bytes so far.
     let priority = |saved: &SavedPrincipal<'_>, given: u64, index: usize| {
         Reverse((saved.keys.is_expired(saved.parts), saved.keys.layers_in(saved.parts), given, index))
     };

@@ -1,9 +1,10 @@
-//! The *exact set*, in which a principal without a key limit keeps its first 64 keys. Unlike a
-//! Bloom filter, it has no false positives.
+//! The *exact set*: a store for up to 64 keys of one principal. Unlike a Bloom filter, it has no
+//! false positives.
 //!
 //! The set stores each key with the time at which it was last recorded. A key is *live* for one
 //! window from then. After that it is *recently expired* for one period, which is a fraction of the
-//! window. The set keeps such keys while it has space, for the statistic `ghost_hits`.
+//! window. The set keeps recently expired keys while it has space, so that the engine can count how
+//! many of them come back (the statistic `ghost_hits`).
 
 use crate::ring::Window;
 use crate::small_map::{SmallMap, INLINE};

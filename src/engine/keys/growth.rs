@@ -3,11 +3,12 @@
 //!
 //! The window is divided into *periods*. Each period gets a first layer, and further ones if that
 //! fills up. A layer's *capacity* is the number of keys that it is sized for, and its [`Shape`]
-//! holds that capacity and its size. The *largest layer* normally takes an eighth of the memory.
+//! holds that capacity and its size. The *largest layer* is the normal cap on that size: an eighth
+//! of the memory limit.
 //!
 //! The engine is not told how many keys will come. So a principal starts with the capacity that its
-//! quota allows in one period, and the first layers of later periods have that capacity times a
-//! power of two. src/engine/maintenance/mod.rs finds the memory.
+//! quota allows in one period, and later periods double that capacity as often as needed. This file
+//! reserves no memory: src/engine/maintenance/mod.rs does.
 
 use super::{Keys, EXACT_SET_CAPACITY};
 use crate::ring::growth::{first_shape, flood_bytes, with_margin, Demand, FullPeriod, LARGEST_LAYER_DIVISOR};
@@ -16,9 +17,9 @@ use crate::ring::Window;
 
 /// The limit on a principal's starting capacity, as a divisor: 1/8 of the largest layer's capacity.
 const START_DIVISOR: u64 = 8;
-/// The limit on a layer that is sized for keys which a caller only expects, as a divisor: 1/1024 of
-/// the memory limit, or 64 KiB by default. The expectation may be far too high, and many principals
-/// may have it.
+/// Caps a layer that is sized from a caller's estimate of future keys, at 1/1024 of the memory
+/// limit (64 KiB by default). The cap is low, because the estimate may be far too high for many
+/// principals at once.
 const EXPECTED_LAYER_DIVISOR: u64 = 1024;
 
 /// The rules that size the layers of all principals of one engine.
@@ -37,9 +38,11 @@ impl SharedGrowth {
         Self { sizing: Sizing::new(rate, periods, limit / LARGEST_LAYER_DIVISOR), periods, limit }
     }
 
-    /// Returns the start time and the shape of a principal's next layer, or `None` if the current
-    /// period's layer still has free capacity. `per_hour` is the principal's quota, and `used` is
-    /// the bytes that the whole engine has reserved.
+    /// Returns the start time of the period that needs a new layer, and that layer's shape. A new
+    /// period starts now. Returns `None` if the current period's layer still has free capacity.
+    ///
+    /// `per_hour` is the principal's quota, and `used` is the bytes that the whole engine has
+    /// reserved.
     pub(crate) fn next_layer(
         &self,
         keys: &Keys,
@@ -60,7 +63,7 @@ impl SharedGrowth {
         Some((period.start_ms, sizing.shape_after(&period.shapes, period.next_capacity(sizing, flood_bytes))))
     }
 
-    /// Returns the shape of the first layer of a principal that has none, and whose caller expects
+    /// Returns the shape of a principal's very first layer, from the caller's estimate of
     /// `keys_per_window` keys in each window.
     pub(crate) fn expected_layer(&self, keys: &Keys, keys_per_window: u64, window: Window) -> Shape {
         let max_keys = self.sizing.capacity_of(self.limit / EXPECTED_LAYER_DIVISOR, 0).max(1);
@@ -68,8 +71,8 @@ impl SharedGrowth {
         self.first_layer(&self.sizing, keys, min_keys, 0, window)
     }
 
-    /// Returns the shape of a period's first layer. Its capacity follows the number of keys in the
-    /// earlier periods, and starts from `min_keys`.
+    /// Returns the shape of a period's first layer. Its capacity is normally `min_keys`, doubled
+    /// until it holds as many keys as the busiest live period.
     fn first_layer(&self, sizing: &Sizing, keys: &Keys, min_keys: u64, used: u64, window: Window) -> Shape {
         let period_bytes = self.limit / (u64::from(self.periods) + 1);
         let shape_for = |needed: u64| {
@@ -114,9 +117,10 @@ impl SharedGrowth {
     }
 }
 
-/// Returns `start`, doubled until it is at least `needed`. With these steps, a window of L periods
-/// has at most L + log2(peak / start) + 1 live layers, where peak is the most keys in one period.
+/// Returns `start`, doubled until it is at least `needed`.
 fn doubled_capacity(start: u64, needed: u64) -> u64 {
+    // Doubling bounds the live layers by `L + log2(peak / start) + 1`: about one for each of the
+    // window's `L` periods, and one for each doubling up to `peak`, the most keys in one period.
     start.saturating_mul(needed.div_ceil(start).checked_next_power_of_two().unwrap_or(u64::MAX))
 }
 

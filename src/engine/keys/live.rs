@@ -1,21 +1,18 @@
 //! Counts a principal's *live* (unexpired) keys, and calculates when there will be fewer.
 //!
 //! A key counts once, in the store where it was last recorded: the exact set, the hash table, or a
-//! Bloom filter layer. When a key is recorded again, the newer layer gains it and the older one
-//! loses it. A *cohort* is a group of keys that share a recording time, and so expire together.
+//! Bloom filter layer. A *cohort* is a group of keys that share a recording time, and so expire
+//! together.
 //!
-//! Other threads may move keys during a count. The oldest layer is read first, so a key that moves
-//! between layers may count twice, but is not missed. A key can also move to a layer that only a
-//! newer version of the principal has. But then this version has been replaced, and no change that
-//! rests on its count can be published.
+//! While other threads move keys to newer layers, a key may count twice.
 
 use super::{Keys, Table, EXACT_SET_CAPACITY};
 use crate::ring::{Cohort, Window};
 use crate::stats::Stats;
 
 impl Keys {
-    /// Calls `visit` with each cohort that is live and not empty. Each key of the exact set, each
-    /// period of the table and each layer is one cohort.
+    /// Calls `visit` with each cohort that is live and not empty. A layer is one cohort, the table
+    /// has one for each recording time, and the exact set has one for each key.
     #[inline(always)]
     fn for_each_cohort(&self, window: Window, mut visit: impl FnMut(Cohort)) {
         let mut visit = |recorded_ms, count| {
@@ -29,19 +26,24 @@ impl Keys {
         if let Some(table) = self.table() {
             table.cohorts(window).for_each(|period| visit(period.recorded_ms, period.count));
         }
+        // The oldest layer is read first, so a key that moves between these layers is not missed. A
+        // key is missed if it moves to a layer that was added after `self` was loaded. But adding
+        // that layer has replaced the principal, so any compare-and-swap that relies on this count
+        // fails.
         for (layer, counts) in self.ring.counts() {
             visit(layer.start_ms, counts.held());
         }
     }
 
     /// Returns the number of live keys that were recorded at `since_ms` or later, and the recording
-    /// time of the oldest one. The number saturates, because a snapshot may hold any count.
+    /// time of the oldest one.
     #[inline(always)]
     fn live_since(&self, since_ms: u64, window: Window) -> Cohort {
         let mut all = Cohort { recorded_ms: u64::MAX, count: 0 };
         self.for_each_cohort(window, |cohort| {
             if cohort.recorded_ms >= since_ms {
                 all.recorded_ms = all.recorded_ms.min(cohort.recorded_ms);
+                // Saturate, because counts that were restored from a snapshot may be any number.
                 all.count = all.count.saturating_add(cohort.count);
             }
         });

@@ -23,7 +23,7 @@ impl Keys {
         self.ring.add(layer.clone());
     }
 
-    /// Whether the keys take more memory than the principal reserved when it was created.
+    /// Whether the keys need more than the small, fixed memory that a principal starts with.
     pub(crate) fn has_grown(&self) -> bool {
         !self.ring.is_empty()
             || matches!(&self.exact, Exact::Table(table, set) if table.has_grown() || set.is_some())
@@ -38,9 +38,11 @@ impl Keys {
             || set.as_ref().is_some_and(|set| !set.has_live_key(window))
     }
 
-    /// Drops the layers, and the keys of the exact set, that are neither live nor recently expired.
-    /// Drops a table once all its periods have expired, and an exact set beside a table once the
-    /// set has no live key.
+    /// Drops what has expired:
+    ///
+    /// - Layers, and keys of the exact set, that are neither live nor recently expired.
+    /// - A table, once the last period in which it was created or recorded a key has expired.
+    /// - An exact set that is kept beside a table and has no live key.
     pub(crate) fn drop_expired(&mut self, window: Window) {
         self.ring.keep_newest(self.ring.len() - self.ring.expired(window), window);
         match &mut self.exact {

@@ -1,9 +1,9 @@
-//! The *pending* keys: those that one call of `track_many` adds to a principal's newest Bloom
-//! filter layer, before their bits are set.
+//! The *pending* keys: a batch of keys that `Engine::track_many` has added to a principal's newest
+//! Bloom filter layer, but whose bits are not set yet.
 //!
-//! The call builds a new immutable version of the principal, and publishes it by compare-and-swap.
-//! All versions share a layer's bits, so the call must set none before that swap has succeeded. It
-//! lists the keys in the new version instead, and the first change to that version sets their bits.
+//! That call changes a copy of the principal, and then replaces the original by compare-and-swap.
+//! The copy shares the layer's bits with the original, so no bit may be set before the swap has
+//! succeeded. The copy lists the keys instead, and their bits are set after the swap.
 //!
 //! A key's [`Place`] is its *block* (one cache line of the layer) and its bits in that block.
 
@@ -35,14 +35,15 @@ impl Pending {
         self.places.push(place);
     }
 
-    /// Whether `layer` will contain a key once the pending bits are set. Returns `false` if no
-    /// pending key shares the key's block, so the caller must also search the layer itself. False
-    /// positives count, so that `track_many` gives the same answers as one call for each key.
+    /// Whether a key's block holds a pending key, and `layer` will contain the key once the pending
+    /// bits are set. After `false`, the caller must still search the layer itself.
     #[inline]
     pub(super) fn will_contain(&self, layer: &Layer, hash: KeyHash) -> bool {
         let place = layer.place_of(hash);
         let (word, bit) = block_bit(place);
         let in_block = self.places.iter().copied().filter(|other| other.block == place.block);
+        // Compare bits, not keys: a batch must have the same false positives as one call for each
+        // key.
         self.blocks[word] & bit != 0 && layer.contains_with(place, in_block)
     }
 }

@@ -1,10 +1,9 @@
-//! Helps to choose where a principal records a key, and records it in a copy of the principal's
-//! keys that is not published yet.
+//! Tells which store can take a key, and records keys. Methods that take `&mut self` work on a copy
+//! of a principal's keys that no other thread sees yet.
 //!
-//! A key goes into one of three stores: the *exact set* of up to 64 keys, the newest Bloom filter
-//! *layer*, or the hash *table*, where it takes one *word* of a *page*. Keys and layers are *live*
-//! until they expire. A *pending* key is admitted to the newest layer, but its bits are not set
-//! yet.
+//! There are three stores: the *exact set* of up to 64 keys, the Bloom filter *layers*, and the
+//! hash *table*, which a principal gets under a key limit. Keys and layers are *live* until they
+//! expire. A *pending* key is admitted to the newest layer, but its bits are not set yet.
 
 use super::pending::Pending;
 use super::table::Word;
@@ -28,22 +27,23 @@ pub(crate) enum Overfill {
     None,
     /// The layer may take up to twice its capacity, while another thread builds the next layer.
     Double,
-    /// The layer may take any number of keys, because the call has already added a layer, or has
-    /// found no memory for one. An overfull layer has more false positives, which let traffic pass.
-    /// A table is never overfilled.
+    /// The layer may take any number of keys. A call uses this after it has tried once to add a
+    /// layer, so that it need not try again. An overfull layer has more false positives, which let
+    /// traffic pass. A table is never overfilled.
     Any,
 }
 
 impl Keys {
-    /// Returns the word that would record a key in the table, without writing it. Returns `None` if
-    /// there is no table, or the table must first grow or rebuild the key's page.
+    /// Plans the write that records a key in the table: the position and the new bits. Returns
+    /// `None` if there is no table, or if the table cannot take the write until it is enlarged or
+    /// cleaned up (table/rebuild.rs).
     #[inline(always)]
     pub(crate) fn word_to_record(&self, lookup: &Lookup, window: Window) -> Option<Word> {
         self.table()?.word_to_record(lookup.key.hash, lookup.in_table, window)
     }
 
-    /// Whether the principal has a table with fewer than 64 live keys, and no live layer. Such a
-    /// table takes new keys even without a key limit, in place of an exact set.
+    /// Whether the principal has a table with fewer than 64 live keys, and no live layer. If the
+    /// key limit has been removed, such a table stands in for the exact set.
     #[inline(always)]
     pub(crate) fn has_small_table(&self, window: Window) -> bool {
         self.table().is_some_and(|table| table.live_count(window) < EXACT_SET_CAPACITY as u64)

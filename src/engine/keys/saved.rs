@@ -3,11 +3,14 @@
 //! The keys are stored in an *exact set* of up to 64, in Bloom filter *layers*, and in a hash
 //! *table*. They expire by *period*, which is a fraction of the window, and are *live* until then.
 //!
-//! A restore divides the saved keys into *parts*, and keeps only the first parts if memory is
-//! short. The first parts are the table's *slices*, each with 1/32 of the keys of one period. Then
-//! each layer is one part. Both are ordered from the newest to the oldest. The exact set is always
-//! restored, and is not a part. Neither is a *prepaid* table, whose few keys fit into the memory
-//! that its principal reserves when it is created.
+//! A restore divides the saved keys into a list of *parts*, and drops the end of the list if memory
+//! is short. The list has:
+//!
+//! 1. The table's *slices*, the newest first. A slice is 1/32 of the keys of one period.
+//! 2. The layers, the newest first.
+//!
+//! The exact set and a *prepaid* table are always restored, and are not in the list. A table is
+//! prepaid if it fits into the memory that its principal reserves at creation.
 
 use super::exact_set::ExactSet;
 use super::table::{SavedTable, Table, SLICES_PER_PERIOD};
@@ -22,7 +25,7 @@ pub(crate) struct SavedKeys<'a> {
     /// The saved layers, the newest first.
     layers: Vec<SavedLayer<'a>>,
     pub(crate) table: SavedTable<'a>,
-    /// The bytes that each part needs. Layers that expired a period ago or earlier are left out.
+    /// The bytes that each part needs. A layer stops being a part one period after it has expired.
     part_bytes: Vec<u64>,
     /// The number of parts that are slices of the table. All of those are live.
     live_slices: usize,
@@ -85,13 +88,14 @@ impl<'a> SavedKeys<'a> {
         Some(Self { set, layers, table, part_bytes, live_slices, live_parts })
     }
 
-    /// Returns the number of saved layers, including expired ones. Each period of a table that is
-    /// not prepaid counts as one layer.
+    /// Returns the number of saved layers, including expired ones, for the report of a restore. A
+    /// table has no layers, so the report counts its periods instead. A prepaid table adds nothing.
     pub(crate) fn layers(&self) -> usize {
         self.layers.len() + if self.table.is_prepaid() { 0 } else { self.table.starts_ms.len() }
     }
 
-    /// Returns the number of layers and whole table periods in the first `parts` parts.
+    /// Returns how many layers the first `parts` parts amount to. The 32 slices of one period count
+    /// as one layer, and fewer slices as none.
     pub(crate) fn layers_in(&self, parts: usize) -> usize {
         let slices = parts.min(self.live_slices);
         slices / SLICES_PER_PERIOD + (parts - slices)

@@ -1,9 +1,11 @@
 //! Stores quotas and key limits, and applies them to principals.
 //!
-//! A *quota* limits the rate of a principal's new keys, and a *key limit* the number of its active
-//! keys. Each has a default, and a name can have its *own* limits, whether or not a principal with
-//! that name exists. The *overflow principal*, which all names share that get no principal, always
-//! has the defaults.
+//! A *quota* limits the rate of a principal's new keys. A *key limit* caps its *active* keys: those
+//! that the engine still remembers. Each limit has a default.
+//!
+//! A *name* identifies a principal, and can have its *own* limits even while that principal does
+//! not exist. When the engine has no space for another principal, further names share the *overflow
+//! principal*, which always has the defaults.
 //!
 //! The *host* is the program that calls the engine. To *intern* a name is to look up or create its
 //! principal. A *layer period* is a fraction of the window for which keys are remembered.
@@ -56,8 +58,8 @@ struct NameEntry {
     reservation: Arc<NameReservation>,
 }
 
-/// What a name with its own limits reserves: one of the `max_principals` allowed names, and the
-/// memory of its entry.
+/// What one [`NameEntry`] reserves: its memory, and one unit of [`Limits::name_count`], which caps
+/// the number of entries.
 struct NameReservation {
     _name_count: Reservation,
     memory: NameMemory,
@@ -75,8 +77,8 @@ pub(super) struct Limits {
     name_count: Budget,
     /// The change counter: the number of times that any limit was set or cleared.
     changes: AtomicU64,
-    /// The memory that a restore has set aside for the own limits of names, which will be set
-    /// again.
+    /// Memory that is set aside after a restore from a snapshot. A snapshot omits the own limits of
+    /// names, so the host needs this memory to set them again.
     pub(super) reserved: Option<ReservedForLimits>,
 }
 
@@ -92,8 +94,11 @@ impl Limits {
         }
     }
 
-    /// Returns the bytes that a restore should set aside for the own limits of names. A snapshot
-    /// saves this number. `last_call_ms` is the time of the latest call of any principal.
+    /// Returns the bytes that a snapshot records for the own limits of names, so that a restore can
+    /// set as much aside: the bytes in use, plus those still set aside.
+    ///
+    /// The bytes still set aside count only if the engine has been idle since its own restore.
+    /// `last_call_ms`, the last time that any principal was used, tells whether it has.
     pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
         self.reserved.as_ref().map_or(0, |reserved| reserved.bytes_to_save(last_call_ms, window))
             + self.own.sum(|entry| entry.reservation.memory.bytes())
@@ -123,8 +128,9 @@ impl Limits {
         self.changes.load(Acquire)
     }
 
-    /// Adds `count` to the change counter, and returns its previous value. The head of this file
-    /// explains the memory ordering.
+    /// Adds `count` to the change counter, and returns its previous value. A thread that has set a
+    /// limit adds 1, and a thread that has created a principal adds 0. Both acquire and release, so
+    /// the later thread sees what the earlier one has stored.
     fn add_changes(&self, count: u64) -> u64 {
         self.changes.fetch_add(count, AcqRel)
     }
@@ -133,13 +139,14 @@ impl Limits {
 impl Engine {
     /// Sets the quota of a name, whether it is interned or not. `None` means no limit.
     ///
-    /// The quota applies from the next call. It starts with the tokens that the last quota left,
-    /// even if the name had no limit in between.
+    /// The quota applies from the next call. A quota is a token bucket, and changing it does not
+    /// refill the bucket: the name keeps the tokens that its last quota left, even if it had no
+    /// limit in between.
     ///
     /// # Errors
     /// Returns an error if `max_principals` names have a quota or a key limit already, or if there
-    /// is no memory for one more. Threads that set the first limit of one name at once count as one
-    /// name each, until their calls return.
+    /// is no memory for one more. While several threads race to set the first limit of the same
+    /// name, that name may count once for each thread.
     pub fn set_quota(&self, name: &str, quota: Option<Quota>, now_ms: u64) -> Result<(), ConfigError> {
         self.change_own_limits(name, now_ms, |own| OwnLimits { quota: Some(quota), ..own })
     }
@@ -162,21 +169,22 @@ impl Engine {
 
     /// Limits how many keys of a name may be active at a time. `None` means no limit.
     ///
-    /// A key is active while the engine remembers it: for a window after it last came, or up to a
-    /// layer period less. Known keys always pass. A new key is throttled while `limit` keys are
-    /// active, and a lower limit drops none of them. If the name also has a quota, a new key must
-    /// pass both.
+    /// A key is active while the engine remembers it. It expires one window after its last use, or
+    /// up to one layer period sooner. Known keys always pass. A new key is throttled while `limit`
+    /// keys are active, and lowering the limit drops no active key. If the name also has a quota, a
+    /// new key must pass both.
     ///
-    /// [`Stats::live_pids`](crate::Stats::live_pids) is the count. It is exact for keys that came
-    /// under a limit. Keys that the host records with [`remember`](Self::remember) count, but are
-    /// never refused.
+    /// [`Stats::live_pids`](crate::Stats::live_pids) counts the active keys. The count is exact for
+    /// keys that were recorded while a key limit was set. Keys that the host records with
+    /// [`remember`](Self::remember) count, but are never refused.
     ///
-    /// No active key is forgotten for lack of memory. If the memory is full, new keys are refused
-    /// below the limit, and [`refusal`](Self::refusal) says so.
+    /// No active key is forgotten for lack of memory. If the memory is full, a new key may be
+    /// refused although the limit is not reached, and [`refusal`](Self::refusal) gives that reason.
     /// [`Config::memory_for_keys`] tells how much a limit needs.
     ///
-    /// Set the limit before the first keys come. Earlier keys need new memory when they are next
-    /// used. While the memory is full, such a use does not start their window again.
+    /// Set the limit before the first keys come. A key from before the limit needs new memory at
+    /// its next use. If the memory is full then, the key passes, but expires as if it had not been
+    /// used.
     ///
     /// # Errors
     /// Returns an error if too many names have their own limits, or the memory is full, like
@@ -287,8 +295,8 @@ impl Engine {
     }
 
     /// Finishes the creation of a principal: applies any limits that have changed meanwhile, and
-    /// then marks it as *listed*, so that callers can get its handle. The principal must be in the
-    /// registry's index already.
+    /// then lets callers get its `PrincipalId`. A search by name must find the principal already,
+    /// so that a thread which sets a limit later cannot miss it.
     ///
     /// `changes` is the change counter from before this thread built the principal, or `None` if
     /// another thread built it.
@@ -302,11 +310,11 @@ impl Engine {
     }
 
     /// Gives a principal the limits that now apply to its name.
-    ///
-    /// This reads the limits and the time after it has loaded the principal, and replaces the
-    /// principal even if it has those limits already. So the compare-and-swap of a thread that has
-    /// read older limits fails.
     fn apply_limits(&self, id: PrincipalId) {
+        // `change` loads the principal, runs this closure on a copy, and installs the copy by
+        // compare-and-swap. The limits and the time are read after that load. Install the copy even
+        // if its limits are unchanged: a racing thread may have read older limits, and its
+        // compare-and-swap must fail.
         self.change(id, |next, window| {
             let limits = if next.has_name() { self.limits.of(&next.name) } else { self.limits.defaults() };
             next.quota_state.end_wait(self.registry.slot(id)?.last_call_ms.load(Relaxed));
@@ -315,7 +323,7 @@ impl Engine {
         });
     }
 
-    /// Sets `limits` in `next`, a principal or a copy of one that is not published yet.
+    /// Sets `limits` in `next`, which no other thread can see yet.
     pub(super) fn set_limits(&self, next: &mut Principal, limits: EffectiveLimits, window: Window) {
         next.key_limit = limits.key_limit;
         if let Some(table) = next.keys.table_mut() {

@@ -21,7 +21,7 @@ pub(crate) struct NameMap<V> {
 }
 
 impl<V: Clone> NameMap<V> {
-    /// Creates an empty map that is sized for `expected` names. The map takes more, but gets
+    /// Creates an empty map that is sized for `expected` names. More names fit, but make lookups
     /// slower.
     pub(crate) fn new(expected: u32, seed: u64) -> Self {
         let buckets = 0..expected.div_ceil(NAMES_PER_BUCKET);

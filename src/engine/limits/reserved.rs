@@ -3,9 +3,8 @@
 //! A snapshot does not hold those limits. The *host*, the program that calls the engine, sets them
 //! again after the restore, and that must succeed even if the restored keys fill the memory.
 //!
-//! The host may never set them, so the reservation expires one window after the restore. A snapshot
-//! has no field for that time. So a snapshot saves the reservation only if no principal has had a
-//! call since the restore.
+//! Each name whose limits are set takes its bytes from this reservation. The host may never set
+//! them all, so the rest expires one window after the restore.
 
 use crate::memory::NameMemory;
 use crate::ring::Window;
@@ -18,10 +17,14 @@ pub(in crate::engine) struct ReservedForLimits {
 }
 
 impl ReservedForLimits {
-    /// Returns the bytes of this reservation that a snapshot saves: all that are left, or 0 once
-    /// the reservation has expired or any principal has had a call since the restore.
-    /// `last_call_ms` is the time of the latest such call.
+    /// Returns the unused bytes that a snapshot passes on to the next restore. Returns 0 if the
+    /// reservation has expired, or if the engine has been used since the restore. `last_call_ms` is
+    /// the last time that any principal was used.
     pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
+        // A snapshot has no field for the expiry time, so each restore keeps the bytes for a whole
+        // new window. If every snapshot passed them on, frequent restarts would keep them for ever.
+        // But an engine that is still unused passes them on, since its host may not have set the
+        // limits yet.
         if last_call_ms <= self.restored_ms && window.is_live(self.restored_ms) {
             self.memory.bytes()
         } else {

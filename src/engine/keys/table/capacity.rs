@@ -1,13 +1,16 @@
 //! Calculates how much memory a table of keys reserves, and when it grows and shrinks.
 //!
-//! A table's *capacity* is a number of live (unexpired) keys, and the bytes that are reserved for
-//! them. The table stores its keys in *pages*, which all share those bytes. So a full memory works
-//! like a lower key limit: removing a key makes space for any other, in whichever page. A page
-//! changes its size only when it is *rebuilt*: replaced by a copy of its live keys (rebuild.rs).
+//! A table's *capacity* has two numbers: how many live (unexpired) keys the table may hold, and the
+//! bytes that are reserved for them. A table that gets no more memory stays at its capacity, as if
+//! that were its key limit.
 //!
-//! A principal reserves the memory for up to 64 *prepaid* keys when it is created. So a small table
-//! needs no memory that a large one could have taken. The table itself reserves only the bytes
-//! beyond the prepaid ones.
+//! The keys are stored in *pages*, each for one range of *fingerprints* (hashes of keys). All pages
+//! share the capacity, so removing a key from one page makes space in any other. A page changes its
+//! size only when it is *rebuilt*: replaced by a copy of its live keys (rebuild.rs).
+//!
+//! A principal reserves the memory for up to 64 *prepaid* keys at its creation, so that a small
+//! table works even when other tables have filled the memory. The table itself reserves only the
+//! bytes beyond the prepaid ones.
 //!
 //! Most methods here only plan a [`Resize`]. The caller reserves its bytes, and then applies it.
 
@@ -17,16 +20,16 @@ use crate::memory::{Budget, Reservation};
 use crate::ring::{Window, WORDS};
 use crate::sync::Arc;
 
-/// The number of live keys from which a rebuild splits a page in two, if the capacity has the
-/// bytes.
+/// A rebuild splits a page in two if the page has at least this many live keys, and both halves fit
+/// into the table's reserved bytes.
 #[cfg(not(tollgate_loom))]
 pub(super) const MAX_PAGE_KEYS: u64 = 4096;
-/// The number of live keys from which a rebuild splits a page. It is small under a model checker,
-/// so that calls race with a split.
+/// The number of live keys at which a rebuild splits a page. It is small under a model checker, so
+/// that calls race with a split.
 #[cfg(tollgate_loom)]
 pub(super) const MAX_PAGE_KEYS: u64 = 12;
-/// The minimum capacity, in keys, to which a table grows or shrinks. A lower key limit caps the
-/// growth.
+/// The smallest capacity, in keys, to which a table shrinks. A smaller table grows to this capacity
+/// in one step, or to its key limit if that is less.
 const MIN_KEYS: u64 = if cfg!(tollgate_loom) { 6 } else { 128 };
 /// The maximum number of keys by which a table grows in one step when memory is short.
 const SMALL_STEP_KEYS: u64 = 1024;
@@ -51,7 +54,7 @@ pub(crate) struct Resize {
     pub(crate) freed_bytes: u64,
 }
 
-/// Returns the bytes of a table's per-period counters of keys.
+/// Returns the bytes of the counters in which a table counts its keys by age (periods.rs).
 fn bytes_of_counts(window: Window) -> u64 {
     periods::ring_length(window) * size_of::<u64>() as u64
 }
@@ -71,8 +74,8 @@ pub(super) fn bytes_beyond_prepaid(page_bytes: u64, prepaid_bytes: u64, window: 
     }
 }
 
-/// Returns the maximum bytes that a table reserves under a key limit of `keys`, beyond the memory
-/// of 64 prepaid keys.
+/// Returns the maximum bytes that a table reserves under a key limit of `keys`. The result leaves
+/// out the prepaid bytes, and assumes 64 prepaid keys.
 pub(crate) fn max_bytes(keys: u64, window: Window) -> u64 {
     let page_bytes = match keys {
         ..=MAX_PAGE_KEYS => Capacity::new(keys, 1).bytes,
@@ -134,15 +137,15 @@ impl Table {
         self.resize(self.capacity, window)
     }
 
-    /// Plans a resize that keeps the number of keys, and raises the bytes to what [`Capacity::new`]
-    /// gives for that number. A restored table may have fewer bytes: only those that its pages
-    /// take.
+    /// Plans a resize that adds the usual spare bytes for uneven pages, and no keys. A table that
+    /// was restored from a snapshot may lack those bytes.
     pub(crate) fn add_spare_bytes(&self, window: Window) -> Resize {
         self.resize_to(self.capacity.keys, window)
     }
 
-    /// Grows the capacity to `key_limit` keys, but to at most 64, after the key limit was raised.
-    /// Does nothing if the table is that large already, or the memory is not free.
+    /// Grows the capacity to `min(key_limit, 64)` keys, the most that a principal with this limit
+    /// would prepay. A principal that was created under a lower limit may have prepaid fewer. Does
+    /// nothing if the table is that large already, or the memory is not free.
     pub(crate) fn grow_to_limit(&mut self, key_limit: u64, budget: &Budget, window: Window) {
         let prepaid_keys = key_limit.min(EXACT_SET_CAPACITY as u64);
         if self.capacity.keys < prepaid_keys {
@@ -150,9 +153,9 @@ impl Table {
         }
     }
 
-    /// Applies `resize`, and reserves all of the table's bytes beyond the prepaid ones anew. No
-    /// earlier version of the table shares the new reservation. Returns `None`, and changes
-    /// nothing, if the memory is not free.
+    /// Applies `resize` to a table that no other thread sees yet, and gives the table a new
+    /// reservation for all its bytes that are not prepaid. Returns `None`, and changes nothing, if
+    /// the memory is not free.
     pub(crate) fn replace_reservation(
         &mut self,
         resize: Resize,
@@ -161,15 +164,17 @@ impl Table {
     ) -> Option<()> {
         let bytes = self.bytes(window) + resize.extra_bytes;
         if bytes > 0 {
+            // Do not enlarge the old reservation: the table from which this one was copied shares
+            // it, and this copy may still be discarded.
             self.memory = Some(Arc::new(budget.reserve(bytes)?));
         }
         self.capacity = resize.to;
         Some(())
     }
 
-    /// Returns the table's reservation, so that the caller can adjust it by the bytes of `resize`
-    /// once that is published. Creates an empty reservation when the table first needs one. Returns
-    /// `None` while the prepaid bytes suffice.
+    /// Returns the table's reservation, and first creates an empty one if `resize` needs it.
+    /// Returns `None` while the prepaid bytes suffice. Once the resize has taken effect, the caller
+    /// adjusts the reservation by the added or freed bytes.
     pub(crate) fn memory(&mut self, resize: Resize, budget: &Budget) -> Option<Arc<Reservation>> {
         if self.memory.is_none() && resize.extra_bytes > 0 {
             self.memory = budget.reserve(0).map(Arc::new);
@@ -194,17 +199,17 @@ impl Table {
         [more, more.min(SMALL_STEP_KEYS)].map(|more| self.resize_to(keys + more, window))
     }
 
-    /// Plans a resize to fewer keys, or returns `None` unless the table is at least half empty. The
-    /// resize frees no bytes yet: each page gets smaller when it is rebuilt.
+    /// Plans a resize to fewer keys if the table is at least half empty, and otherwise returns
+    /// `None`. The resize frees no bytes yet: each page gets smaller when it is rebuilt.
     pub(crate) fn begin_shrink(&self, window: Window) -> Option<Resize> {
         let live = self.live_count(window);
         let is_half_empty = 2 * live.max(MIN_KEYS) <= self.capacity.keys;
         is_half_empty.then(|| self.resize_to((live + live / 3).max(MIN_KEYS), window))
     }
 
-    /// Returns the page that covers `fingerprint`, so that the caller can rebuild it smaller.
-    /// Returns `None` unless the table is shrinking: it has more bytes than its capacity in keys
-    /// needs.
+    /// Returns the page for `fingerprint` if the table is shrinking, so that the caller can rebuild
+    /// the page smaller. A table is shrinking while `capacity.bytes` is more than `capacity.keys`
+    /// keys need.
     pub(crate) fn page_to_shrink(&self, fingerprint: u64) -> Option<Arc<page::Page>> {
         let is_shrinking = Capacity::new(self.capacity.keys, self.pages.count).bytes < self.capacity.bytes;
         is_shrinking.then(|| Arc::clone(self.pages.of(fingerprint)))

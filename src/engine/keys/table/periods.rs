@@ -2,17 +2,18 @@
 //!
 //! A *period* is a fraction of the window. It is *live* for one window from its start, and then
 //! *expires* with its keys. A table's periods follow each other without a gap, on a [`Grid`]. So
-//! the time alone determines the current period, and no call has to begin one.
+//! the time alone determines the current period.
 //!
 //! The *counters* form a ring buffer, in which a new period reuses the counter of an expired one.
-//! Each counter is one atomic word:
+//! Each counter is one atomic word, which stores its period relative to `Counts::base`:
 //!
 //! ```text
 //! | number of the last change: 15 bits | period, counted from `base`: 12 bits | keys: 37 bits |
 //! ```
 //!
-//! A *change* records or removes one key, and has a sequence number. Several threads may try to
-//! count the same change. The number in the counter lets only the first of them have an effect.
+//! A *change* records or removes one key, and has a sequence number. Threads help to finish each
+//! other's changes, so several may try to count the same one. The number in the counter lets only
+//! the first thread succeed.
 
 use crate::ring::{vector, Cohort, Window};
 use crate::sync::AtomicU64;
@@ -29,9 +30,11 @@ pub(super) struct Grid {
 }
 
 impl Grid {
-    /// Returns a grid on which a period begins at `start_ms`. Its period 1 lies at most
-    /// [`ring_length`] periods before that, because small numbers divide faster.
+    /// Returns a grid on which a period begins at `start_ms`. The grid also numbers up to
+    /// [`ring_length`] earlier periods, which a restored table needs.
     pub(super) fn aligned_to(start_ms: u64, window: Window) -> Self {
+        // Reach back no further: `current` divides the time since `first_ms`, and small numbers
+        // divide faster.
         let periods_before = (start_ms / window.period_ms).min(ring_length(window));
         Self { first_ms: start_ms - periods_before * window.period_ms }
     }
@@ -69,9 +72,7 @@ pub(super) fn ring_length(window: Window) -> u64 {
 
 /// The ring buffer of counters: for each period, the number of keys last recorded in it.
 ///
-/// Each immutable version of a principal has its own `Counts`, with a new `base`. So the 12 bits
-/// for the period cannot overflow. The table's pages have fewer bits for a period, and must be
-/// replaced earlier. Replacing a page makes a new version.
+/// Each copy of a table gets new `Counts`, with a new `base`.
 pub(super) struct Counts {
     /// The last period that had expired when the counters were created. They store their periods
     /// relative to it.
@@ -137,6 +138,9 @@ impl Counts {
             return;
         }
         let count = if period == stored_period { count } else { 0 }.saturating_add_signed(keys);
+        // `period - self.base` fits into 12 bits. The key's page (page.rs) has fewer bits for a
+        // period, so it runs out first and is rebuilt. A rebuild copies the table, and the copy
+        // gets a new `base`.
         let new = u64::from(number) << NUMBER_SHIFT | (period - self.base) << PERIOD_SHIFT | count;
         // Release: a thread that reads this count after it has read an older descriptor of the
         // principal must find out that the descriptor has changed.

@@ -1,10 +1,9 @@
 //! Writes a principal's hash table of keys into a snapshot, and restores it.
 //!
-//! The table stores each key as a *fingerprint* (a hash) and the period in which the key was last
-//! recorded. A *period* is a fraction of the window, and its keys are *live* for one window from
-//! its start. A *page* holds the keys of one range of fingerprints. The table's *capacity* is the
-//! keys and bytes for which it has reserved memory. Its principal reserves the memory of the first,
-//! *prepaid* keys.
+//! The table stores each key as a *fingerprint* (a hash) and the *period* in which the key was last
+//! recorded. A period is a fraction of the window, and its keys are *live* for one window from its
+//! start. A *page* holds the keys of one range of fingerprints. The table's *capacity* is the keys
+//! and bytes for which it has reserved memory.
 //!
 //! A snapshot holds the live keys, but not their counts: a restore counts the keys that it finds.
 //! So calls that run while the snapshot is written cannot make the two disagree.
@@ -13,10 +12,7 @@
 //! each period into *slices*, by the low bits of their fingerprints. Slices are numbered from the
 //! newest period to the oldest.
 //!
-//! A table's periods follow each other without a gap, on a *grid*. The saved periods may fit no
-//! grid, if they come from an older release or from another window length. Each key then gets the
-//! period of the last moment at which it may have been recorded. So it never expires too soon, and
-//! at most one period too late.
+//! A restored key never expires too soon, and at most one period too late.
 
 use super::capacity::{bytes_beyond_prepaid, Capacity, Resize};
 use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS, MAX_BUCKETS};
@@ -43,7 +39,7 @@ pub(crate) struct SavedTable<'a> {
     /// The start time of each saved period, the newest first.
     pub(crate) starts_ms: Vec<u64>,
     pages: Vec<SavedPage<'a>>,
-    /// The number of keys for which the table's principal reserves the memory when it is created.
+    /// The number of *prepaid* keys: those whose memory the principal reserves at its own creation.
     pub(crate) prepaid_keys: u8,
     /// The capacity that the table had when it was saved. `None` before snapshot version 7.
     capacity: Option<Capacity>,
@@ -152,7 +148,8 @@ impl<'a> SavedTable<'a> {
         )
     }
 
-    /// Whether all saved keys are prepaid, so that restoring the table takes no further memory.
+    /// Whether the saved keys fit into the memory that the principal reserves at its creation, so
+    /// that the table needs no more.
     pub(crate) fn is_prepaid(&self) -> bool {
         self.single_page_keys() <= self.prepaid_keys.into()
     }
@@ -163,8 +160,8 @@ impl<'a> SavedTable<'a> {
             * SLICES_PER_PERIOD
     }
 
-    /// Returns, for each live slice, the additional bytes that the table must reserve to restore
-    /// that slice after all newer ones.
+    /// Returns the bytes that each live slice adds to the table's reservation. Restoring the newest
+    /// `n` slices takes the sum of the first `n` numbers.
     pub(crate) fn slice_bytes(&self, window: Window) -> Vec<u64> {
         let mut buckets = vec![0; self.live_slices(window)];
         for page in &self.pages {
@@ -195,6 +192,9 @@ impl<'a> SavedTable<'a> {
     pub(crate) fn restore(&self, slices: usize, taken_ms: u64, window: Window) -> Option<Table> {
         let starts_ms = &self.starts_ms[..slices.div_ceil(SLICES_PER_PERIOD)];
         let times_ms = || starts_ms.iter().copied();
+        // A table's periods follow each other without a gap, on a grid. Saved periods from an older
+        // release or another window length may not line up with any grid. So treat each key as
+        // recorded at the end of its saved period, or at `taken_ms` if that is earlier.
         let period_on = |grid: Grid, recorded_ms: u64| {
             grid.current(window.at(recorded_ms.saturating_add(window.period_ms - 1).min(taken_ms)))
         };

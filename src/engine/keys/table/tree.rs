@@ -55,8 +55,9 @@ fn index_of(children: &[Child], fingerprint: u64) -> usize {
 }
 
 impl Node {
-    /// Returns a copy of this node in which `new` replaces the page that covered the same
-    /// fingerprints. The result is two nodes if one would have too many children.
+    /// Copies this node, and replaces one page under it by the pages `new`, which cover the same
+    /// fingerprints. Returns the copy as a list of nodes, because a branch with too many children
+    /// splits in two.
     fn replacing(&self, new: &[Arc<Page>]) -> Vec<Child> {
         let Self::Branch(children) = self else { return leaves(new) };
         let index = index_of(children, new[0].fingerprints.start);
