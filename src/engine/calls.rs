@@ -2,10 +2,12 @@
 //!
 //! The *host* is the program that calls the engine. A *principal* owns keys and limits, and a
 //! *handle* ([`PrincipalId`]) stands for it. The handle is *stale* once the principal has been
-//! dropped. A key is *known* (or *active*, or *live*) while the engine remembers it: for up to a
-//! *window* after its last use. To keep a key known, a call records it again once in each *layer
-//! period*, which is a fraction of the window. A new key is *charged* one token of the principal's
-//! quota. A *source* is one of several callers that share a principal.
+//! dropped. A *source* is one of several callers that share a principal.
+//!
+//! A key is *known* (or *active*, or *live*) while the engine remembers it: for up to a *window*
+//! after its last use. To keep a key known, a call records it again once in each *layer period*,
+//! which is a fraction of the window. A new key is *charged* one token of the principal's quota. A
+//! *key limit* is the maximum number of a principal's active keys.
 
 use super::principal::{Operation, PrincipalId, View};
 use super::Engine;
@@ -57,12 +59,12 @@ impl Engine {
     /// leave for the others. A source that brought none is refused only when all tokens are gone.
     ///
     /// To make that possible, the token bucket holds up to twice its usual capacity. One source
-    /// alone can have what [`Quota::capacity`](crate::Quota::capacity) allows at once, and all
-    /// sources together twice that. The rate is the same. With
+    /// alone can bring [`Quota::capacity`](crate::Quota::capacity) new keys at once. All sources
+    /// together can bring twice as many. The refill rate does not change. With
     /// [`Limiter::Windowed`](crate::Limiter::Windowed) sources are counted, but not held back.
     ///
-    /// Under a key limit, a source leaves as many places free as it brought keys recently, up to a
-    /// tenth of the limit. A source that has always been alone may fill the limit.
+    /// A key limit is shared in a similar way. If a source recently brought `n` keys, its limit is
+    /// lower by `min(n, limit / 10)`. A source that has always been alone may fill the limit.
     ///
     /// [`track`](Self::track) answers as if no call named a source.
     #[inline]
@@ -97,21 +99,23 @@ impl Engine {
 
     /// Records a key without charging it, because the host knows it already.
     ///
-    /// Returns [`Decision::Known`] or [`Decision::Stale`]. The call only counts in
-    /// [`Stats::re_recorded`](crate::Stats::re_recorded), since it decides nothing. Without a key
-    /// limit, a call of `track` that is already under way may still be charged for the key.
+    /// Returns [`Decision::Known`] or [`Decision::Stale`]. The call decides nothing, so
+    /// [`Stats::re_recorded`](crate::Stats::re_recorded) is the only counter that it raises.
+    ///
+    /// A concurrent `track` of the same key may still be charged. That race exists only for a
+    /// principal without a key limit.
     pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
         self.decide_one(id, key, Operation::Remember, now_ms, |outcome, spread| {
             self.decision(outcome, spread)
         })
     }
 
-    /// Ends an active key, such as a session at its logout. Its place under the key limit is free
-    /// at once. The quota gets no token back.
+    /// Ends an active key, such as a session at its logout. The key stops counting towards the key
+    /// limit at once. The quota gets no token back.
     ///
     /// Returns `false` if it did nothing: the key is not active, the handle is stale, or the key is
-    /// in a Bloom filter, which can't forget one key. Only a principal that had more than 64 keys
-    /// without a key limit has such a filter.
+    /// in a Bloom filter, which can't forget one key. A principal gets such a filter only if it
+    /// exceeds 64 keys while it has no key limit.
     ///
     /// # Examples
     /// ```
@@ -158,8 +162,11 @@ impl Engine {
         })?
     }
 
-    /// Returns [`Refusal::Memory`] if the principal's table must grow to take the key, that memory
-    /// is not free, and a call has failed to get memory within the last second.
+    /// Returns [`Refusal::Memory`] if all of these hold:
+    ///
+    /// - The principal's hash table of keys must grow to take the key.
+    /// - The memory for that growth is not free.
+    /// - Some call has failed to get memory within the last second.
     fn refusal_for_memory(&self, view: &View<'_>, key: HashedKey) -> Option<Refusal> {
         let key_limit = view.key_limit().filter(|_| self.shortage.is_fresh(view.window.now_ms))?;
         let need = view.table()?.plan_rebuild(key.hash, key_limit, view.window)?;
@@ -178,9 +185,9 @@ impl Engine {
     /// Returns the milliseconds until [`track`](Self::track) would admit a new key.
     ///
     /// 0 means at once, and `None` a stale handle. The result assumes that `ahead` other new keys
-    /// are admitted first, and that no more come. Under a key limit, it also assumes that the
-    /// live keys do not come again, and that there is memory. Nothing is charged or counted.
-    /// Wait-free on most processors: see [Progress](crate::engine_guide#progress).
+    /// are admitted first, and that no more come. Under a key limit, it also assumes that no active
+    /// key is used again, and that there is memory to store the new key. Nothing is charged or
+    /// counted. Wait-free on most processors: see [Progress](crate::engine_guide#progress).
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
         self.wait(id, None, ahead, now_ms)
@@ -207,10 +214,10 @@ impl Engine {
     /// Returns the sources that brought most of a principal's new keys, the heaviest first, or
     /// `None` for a stale handle.
     ///
-    /// Only admitted keys count. A count decays to 1/e in the time in which the quota's burst
-    /// refills. Without a quota, and with [`Limiter::Windowed`](crate::Limiter::Windowed), that
-    /// time is a window. At most 64 sources are counted. Sources whose count has decayed below 0.5
-    /// are left out.
+    /// Only admitted keys count. A count decays exponentially, to 1/e in the time that the quota
+    /// takes to refill [`Quota::capacity`](crate::Quota::capacity) tokens. Without a quota, and
+    /// with [`Limiter::Windowed`](crate::Limiter::Windowed), that time is a window. At most 64
+    /// sources are counted. Sources whose count has decayed below 0.5 are left out.
     #[must_use]
     pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
         let now_ms = self.time.at(now_ms);

@@ -6,21 +6,19 @@
 //! ordering has its reason beside it, and loom-tests/weaken.py names the model that fails without
 //! it.
 //!
-//! All of src/engine uses these terms:
+//! The main terms:
 //!
 //! - The *host* is the program that calls the engine.
 //! - A *principal* is a named owner of keys and limits, such as a Kafka user. All names that get no
 //!   principal of their own share the *overflow principal*.
 //! - A *handle* ([`PrincipalId`]) is the number of a principal. It is *stale* once that principal
-//!   has been dropped. A *slot* is the registry's place for one principal.
-//! - A key is *live* for a *window* after it was recorded. The window is cut into *layer periods*.
-//! - A principal keeps its keys in an *exact set* of up to 64, in *layers* of Bloom filters, or,
-//!   under a key limit, in a hash *table*. Its *prepaid keys* are those whose memory it reserves
-//!   when it is created.
-//! - A [`Principal`] is an immutable *value* in an arc-swap cell, and a *swap* replaces that value.
-//!   Small changes need no swap: they go through the value's atomic *descriptor*.
-//! - A [`View`] is the way to read and change a value together with its descriptor's changes.
-//! - A principal is *listed* once it has its current limits. Only then do callers get its handle.
+//!   has been dropped. The registry keeps each principal in a *slot*.
+//! - A key is remembered for a *window*, which is cut into *layer periods*. Each Bloom filter
+//!   *layer* takes the keys of one period.
+//! - A [`Principal`] is an immutable *value*, and a *swap* replaces it by a changed copy. Threads
+//!   read and change a principal through a [`View`] (principal/view.rs).
+//! - Limits may change while a principal is being created. So callers get its handle only once it
+//!   is *listed*: marked as having the latest limits.
 
 use crate::config::{Config, BYTES_PER_ENGINE};
 use crate::memory::{Budget, NameMemory, Reservation};
@@ -59,20 +57,20 @@ pub(crate) use tenants::Usage;
 /// Decides for each principal whether a key is known, new and admitted, or over the quota.
 ///
 /// Any number of threads may call the methods at the same time. Times are milliseconds from any
-/// origin, and all calls must use the same clock. A time may be up to ten minutes late, and then
-/// counts as the latest one. [`Totals::time_jumps`](crate::Totals::time_jumps) counts times that
-/// cannot be right. The engine reads no clock and does no I/O.
+/// origin, and all calls must use the same clock. The engine's time never goes back: a call up to
+/// ten minutes behind counts as made at the highest time so far.
+/// [`Totals::time_jumps`](crate::Totals::time_jumps) counts clock errors, such as a time more than
+/// a year ahead. The engine reads no clock and does no I/O.
 ///
 /// Decisions never fail. If there is no slot or memory for a new principal, the name shares the
-/// overflow principal. If there is no memory for a layer and no other layer can take a key, the
-/// engine does not remember the key. Under a key limit it refuses such a key instead, and never
-/// forgets an active one early.
+/// overflow principal. If there is no memory to store an admitted key, the engine does not remember
+/// it. A principal with a key limit refuses the key instead, and never forgets an active key early.
 pub struct Engine {
     config: Config,
     /// The length of a layer period. It is cached, because computing it takes a division.
     period_ms: u64,
-    /// The rules that size new layers. They are boxed, because a restore has several copies of an
-    /// engine on a stack that may be small.
+    /// The rules that size new layers. They are boxed to keep `Engine` small: restoring a snapshot
+    /// puts several copies of it on the thread's stack.
     growth: Box<SharedGrowth>,
     registry: Registry,
     limits: Limits,
@@ -90,7 +88,8 @@ pub struct Engine {
     refused_for_memory: AtomicU64,
     /// The summed counters of all dropped principals, which stay in [`Engine::totals`].
     dropped_counts: CumulativeCounts,
-    /// The number of Known answers that a [`Pinned`] reported after its principal was dropped.
+    /// The number of Known answers whose principal was dropped before they were counted. Only a
+    /// [`Pinned`] counts its answers that late.
     known_of_dropped: AtomicU64,
     /// The highest counters that [`Engine::totals`] has returned, so that it never returns less.
     max_reported_counts: CumulativeCounts,
@@ -148,11 +147,11 @@ impl Engine {
     /// Returns the handle of the principal with this name. Creates the principal if it is missing.
     ///
     /// If there is no slot or no memory for it, returns [`PrincipalId::OVERFLOW`]. All names
-    /// without a principal share that one, under the default limits. Do not keep this handle: the
-    /// name may get a principal when it is interned again.
+    /// without a principal share that one, under the default limits. Do not keep `OVERFLOW` as the
+    /// name's handle: the name may get a principal when it is interned again.
     ///
-    /// A name with a [key limit of its own](Self::set_key_limit) also gets a slot beyond
-    /// `max_principals`.
+    /// A name with a [key limit of its own](Self::set_key_limit) can get a slot even if there are
+    /// already `max_principals` principals.
     #[inline]
     pub fn intern(&self, name: &str, now_ms: u64) -> PrincipalId {
         self.registry.load(name, None).map_or_else(|| self.intern_new(name, now_ms), |(id, ..)| id)

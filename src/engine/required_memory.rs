@@ -14,8 +14,9 @@ impl Config {
     /// Returns the `max_memory_bytes` that an engine needs for `principals` principals with `keys`
     /// active keys each. It assumes a key limit of `keys`, and a `max_principals` of `principals`.
     ///
-    /// The result allows for names of up to 64 bytes. Limits that are set for single names, and the
-    /// counts of sources, take more memory.
+    /// The result allows for principal names of up to 64 bytes. It does not include the memory for
+    /// limits that are set for individual principals, or for the counters of
+    /// [`Engine::track_from`](crate::Engine::track_from).
     ///
     /// # Examples
     /// ```

@@ -18,13 +18,15 @@ pub struct FilterSize {
     pub layer_bits: u64,
     /// The size of one layer in bytes.
     pub layer_bytes: u64,
-    /// The number of layers held at once: [`Config::layers`] live ones, and one expired layer that
-    /// is kept to count [`Stats::ghost_hits`](crate::Stats::ghost_hits).
+    /// The number of layers held at once: [`Config::layers`] live ones, and one expired layer. The
+    /// expired layer detects keys that return just after they were forgotten
+    /// ([`Stats::ghost_hits`](crate::Stats::ghost_hits)).
     pub layers: u64,
     /// The size of the whole filter in bytes: `layers` times `layer_bytes`.
     pub bytes: u64,
     /// The fraction of never-seen keys that are answered Known when all live layers are full. It is
-    /// at most the configured rate, and far below that for a quota of up to 100,000 an hour.
+    /// at most the configured rate. Small layers get spare bits, so it is far lower for up to
+    /// 100,000 new keys an hour.
     pub false_positive_rate: f64,
 }
 

@@ -1,7 +1,7 @@
 //! The statistics of one principal, and their sums over the whole engine.
 //!
-//! A principal is *dropped* when a sweep finds it idle, or when a limiter resets it. Its counters
-//! stay in the sums.
+//! A principal is *dropped* after a window without a call, or when a `KeyLimiter` resets it. Its
+//! counters stay in the sums.
 
 use super::principal::{Principal, PrincipalId};
 use super::Engine;
@@ -10,8 +10,8 @@ use crate::stats::{Stats, Totals};
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 
-/// The four counters that stay in the totals when a principal is dropped: `admitted`, `throttled`,
-/// `re_recorded` and `ghost_hits`.
+/// The four counters of [`Stats`] that stay in the totals when a principal is dropped.
+/// [`cumulative_counts`] lists them.
 pub(super) type CumulativeCounts = [AtomicU64; 4];
 
 /// Returns the fields of `stats` that correspond to a [`CumulativeCounts`], in the same order.
@@ -75,14 +75,15 @@ impl Engine {
         }
     }
 
-    /// Returns how often the `source` of a call was ignored, because there was no memory to count
-    /// it.
+    /// Returns how often [`track_from`](Self::track_from) had no memory to count the keys of its
+    /// `source`. Such a source is treated as if it had brought no keys before.
     #[must_use]
     pub fn ignored_sources(&self) -> u64 {
         self.ignored_sources.load(Relaxed)
     }
 
-    /// Returns how often a new key was refused below its key limit, because the memory was full.
+    /// Returns how often a new key was refused only because the memory was full. That happens only
+    /// to principals with a key limit.
     #[must_use]
     pub fn refused_for_memory(&self) -> u64 {
         self.refused_for_memory.load(Relaxed)

@@ -1,8 +1,9 @@
-//! The arguments, the outcome and the statistics of one call about keys.
+//! The arguments, the outcome and the statistics of one call such as `track` or `track_many`.
 //!
-//! A [`Plan`] is what a call has decided to do with one key (principal/plan.rs). A *slot* is the
-//! registry's place for a principal, and a *handle* is *stale* once its principal has left that
-//! slot. A *sweep* drops the principals that are *idle*: those without a call for a window.
+//! A [`Plan`] is what the call has decided to do with one key (principal/plan.rs). The call finds
+//! its principal in a *slot* of the registry, by a number called a *handle*. A *sweep* drops each
+//! *idle* principal: one that has had no call for a window. The handle of a dropped principal is
+//! *stale*.
 
 use crate::decision::{Refusal, Touch};
 use crate::engine::keys::Found;
@@ -47,8 +48,9 @@ pub(crate) struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// Returns the call's principal from the loaded contents of its slot, or `None` if the handle
-    /// is stale. Also notes the time of the call in the slot, so that the principal is not idle.
+    /// Returns the call's principal, or `None` if the handle is stale. `loaded` is the result of
+    /// `slot.load()`. Also notes the time of the call in the slot, so that the principal is not
+    /// idle.
     #[inline(always)]
     pub(crate) fn enter<'v>(&self, loaded: &'v Loaded) -> Option<&'v Published> {
         let principal = loaded.as_deref().filter(|principal| principal.id() == self.id)?;
@@ -66,8 +68,8 @@ impl Call<'_> {
     }
 }
 
-/// The statistics of one call's keys. The call collects them here, and adds them to the principal's
-/// only once its plans have taken effect.
+/// The statistics of one call's keys. They are added to the principal's statistics after the call's
+/// plans have taken effect.
 #[derive(Default)]
 pub(crate) struct Counts {
     known: u32,
@@ -120,11 +122,11 @@ impl Counts {
 }
 
 /// Carries out [`Plan::SetBits`]: records a key in the newest Bloom filter layer.
-///
-/// This publishes no change that would make a racing sweep fail, and needs none. The layer is live,
-/// and the call that added it noted its time, so the principal is not idle.
 #[inline(always)]
 pub(super) fn set_bits(state: &State<'_>, key: HashedKey, found: Found) {
+    // No sweep can drop the principal during this write, so the write need not be published. The
+    // layer is less than a window old, and the call that added the layer noted its time in the
+    // slot. So the principal is not idle.
     let layers = state.layers();
     if let (true, Found::OlderInLayer(index)) = (layers[0].insert(key.hash), found) {
         layers[index].note_moved();

@@ -1,10 +1,12 @@
 //! Decides about many keys in one call.
 //!
-//! The keys are processed in groups of up to 64. A group loads its principal once, and its cache
-//! misses overlap. The *fast path* answers the group's leading *recent* keys: those that were
-//! recorded in the current layer period. The other keys share one *swap*, which replaces the
-//! principal by a changed copy. Keys that go to a table are decided one by one instead, because
-//! there a key needs only a compare-and-swap of the principal's *descriptor* (principal/view.rs).
+//! The keys are processed in groups of up to 64. A group loads its principal once, and the cache
+//! misses of its keys overlap.
+//!
+//! The *fast path* answers the group's leading *recent* keys: known keys that need not be recorded
+//! again yet. The other keys share one *swap*, which replaces the principal by a changed copy. A
+//! principal with a key limit stores its keys in a hash *table*. Recording a key there needs no
+//! swap, so such keys are decided one by one.
 
 use super::call::{set_bits, Call, Counts};
 use crate::decision::Decision;
@@ -44,7 +46,8 @@ impl Engine {
     }
 
     /// Like [`track_many`](Self::track_many), but decides each key as
-    /// [`track_from`](Self::track_from) does for this source.
+    /// [`track_from`](Self::track_from) does. `source` identifies the sender of the keys, such as
+    /// by a hash of its address.
     ///
     /// # Panics
     /// Panics if `keys` and `decisions` differ in length.
@@ -107,7 +110,7 @@ impl Engine {
     }
 
     /// Decides about the keys of a group that the fast path has not answered. Sets `has_recorded`
-    /// if a key may have been recorded together with others.
+    /// if a swap may have left a list of keys in the principal. The caller must drop that list.
     #[inline(never)]
     fn decide_rest(&self, call: Call<'_>, keys: &[u64], decisions: &mut [Decision], has_recorded: &mut bool) {
         let hashed = &mut [HashedKey::default(); GROUP][..keys.len()];
@@ -134,11 +137,11 @@ impl Engine {
         }
     }
 
-    /// Decides about several keys with at most one swap, and returns how many it has decided. It
-    /// stops before the first key that needs memory.
+    /// Decides about several keys with at most one swap, and returns how many it has decided. Stops
+    /// before the first key that needs an allocation, such as a new Bloom filter layer. Sets
+    /// `has_recorded` if it plans to record a key.
     ///
-    /// Returns 0 if the caller should decide the first key alone: that key needs memory, another
-    /// call won the race, the principal has a table, or there is only one key.
+    /// Returns 0 if the caller should decide the first key alone.
     #[inline(always)]
     fn decide_together(
         &self,
@@ -149,6 +152,7 @@ impl Engine {
         decisions: &mut [Decision],
         has_recorded: &mut bool,
     ) -> usize {
+        // Sharing a swap saves nothing for a single key, or for keys that go to a table.
         if keys.len() == 1 || view.table().is_some() {
             return 0;
         }
@@ -173,6 +177,7 @@ impl Engine {
             *decision = self.decision(counts.add(&plan), key.hash.spread());
             decided += 1;
         }
+        // If another call has won the race, the decisions above do not count.
         if next.is_some_and(|next| !view.replace(next)) {
             return 0;
         }

@@ -1,8 +1,9 @@
-//! Keeps a principal loaded for the keys of one request.
+//! Looks a principal up once for all keys of one request.
 //!
-//! A principal is an immutable *value*, which other calls may replace by a newer one. A [`Pinned`]
-//! holds on to one value, and answers from it for *recent* keys: those that were recorded in the
-//! current layer period. For any other key it loads the newest value.
+//! A principal's state is an immutable *value*, which other calls may replace by a newer one. To
+//! *load* a value is to take a reference that keeps it in memory. A [`Pinned`] keeps one value
+//! loaded, and answers from it for *recent* keys: known keys that need not be recorded again yet.
+//! For any other key it loads the newest value.
 
 use super::Call;
 use crate::decision::Decision;
@@ -13,13 +14,13 @@ use crate::sync::Ordering::Relaxed;
 
 /// A principal that stays loaded for the keys of one request. [`Engine::pin`] creates it.
 ///
-/// It answers like the engine's own calls with the time that was passed to `pin`. Known keys are
-/// about twice as fast, because the principal stays loaded. They count in the statistics when this
-/// handle is dropped. A key that [ends](Engine::forget) meanwhile may still be known to it.
+/// Its methods answer as the engine's own would, if called with the `now_ms` of `pin`. Known keys
+/// are about twice as fast, and count in the statistics when the `Pinned` is dropped. A key that
+/// [ends](Engine::forget) meanwhile may still be answered Known.
 ///
-/// Drop it when the request ends. While it lives, it keeps the principal's layers in memory, even
-/// evicted ones. If the memory is full, one other call waits about 100 ms for that memory, and
-/// later calls do without it.
+/// Drop it when the request ends. Until then it keeps the principal's Bloom filter layers in
+/// memory, even evicted ones. If the engine's memory is full, the first call that needs this memory
+/// waits about 100 ms for it. Later calls skip that wait, and go on without the memory.
 #[must_use]
 pub struct Pinned<'a> {
     engine: &'a Engine,

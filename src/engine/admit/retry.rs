@@ -9,9 +9,8 @@ use crate::quota::state::Refused;
 /// between the next token and the one after it. `spread`, a part of the key's hash, decides where,
 /// so that refused callers do not all return at once.
 ///
-/// If `max_ms` is too short for that, the waits are spread over at least half an interval that ends
-/// at `max_ms`. An interval counts as at most `max_ms`. A caller that returns too early is only
-/// told to wait again.
+/// Waits that are cut to `max_ms` are still spread, over at least `min(interval_ms, max_ms) / 2`
+/// milliseconds. A caller that returns too early is only told to wait again.
 #[inline(always)]
 pub(crate) fn retry_after(Refused { wait_ms, interval_ms }: Refused, spread: u16, max_ms: u32) -> u32 {
     let max = u64::from(max_ms);

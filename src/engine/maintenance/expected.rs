@@ -1,7 +1,8 @@
 //! Sizes a principal's first Bloom filter layer for the rate of new keys that the caller expects.
 //!
-//! A principal keeps up to 64 keys in an *exact set*, and further ones in *layers*. Without a
-//! quota, the engine has no other hint of how large the first layer should be.
+//! A principal keeps up to 64 keys in an *exact set*, and further ones in *layers*. Each layer
+//! takes the keys of one *period*, which is a fraction of the window. Without a quota, the engine
+//! has no other hint of how large the first layer should be.
 
 use crate::decision::Decision;
 use crate::engine::keys::EXACT_SET_CAPACITY;

@@ -1,12 +1,13 @@
 //! Finds memory for new principals and for their Bloom filter *layers*, by evicting layers if
 //! necessary. These are the only places where a call waits.
 //!
-//! *Name memory* is what principals, the limits of single names, and the counts of sources take. It
-//! is limited to half of the memory, so many principals cannot starve the layers. Nor can large
-//! layers keep a new name out: they are evicted for it.
+//! *Name memory* holds the principals themselves, the limits that are set for individual
+//! principals, and the counts of each principal's *sources* (the callers that share it). Name
+//! memory may take half of the memory limit, so many principals cannot starve the layers. Layers
+//! are evicted for a new name, so they cannot keep it out.
 //!
-//! A layer is *live* for a window from its start, and then *expired*. The live keys of a principal
-//! with a key limit are never evicted, whether they are in its table or in a layer.
+//! A layer is *live* for a window from its start, and then *expired*. If a principal has a *key
+//! limit* (a maximum number of live keys), none of its live keys is evicted.
 //!
 //! An evicted layer's memory becomes free only when its last *reader* is done: a thread that has
 //! the principal loaded. So a call may have to wait, and must have no principal loaded itself. A
@@ -33,8 +34,8 @@ use std::collections::BinaryHeap;
 const SHORT_WAIT_STEPS: u32 = 8;
 /// The number of back-off steps of a long wait: about 100 ms in all.
 const LONG_WAIT_STEPS: u32 = 110;
-/// The memory limit divided by this is what an eviction tries to free beyond the requested bytes,
-/// so that the next eviction is not due at once.
+/// An eviction tries to free an extra `limit / EVICTION_HEADROOM_DIVISOR` bytes, so that the next
+/// eviction is not due at once.
 const EVICTION_HEADROOM_DIVISOR: u64 = 16;
 
 /// A callback that returns whether the call still needs the memory for which it is evicting layers.
@@ -49,7 +50,7 @@ pub(crate) enum WaitPolicy {
     Long,
 }
 
-/// Whether an eviction could choose among the live layers of all principals.
+/// The result of an eviction: whether it had to skip principals that have a key limit.
 #[derive(PartialEq)]
 enum Eviction {
     Unrestricted,
@@ -68,8 +69,8 @@ pub(crate) enum AddLayerResult {
 
 impl Engine {
     /// Tries to add a layer to a principal that has none with free capacity. If another thread is
-    /// adding one, this waits for one back-off step instead. Either way it updates `attempt`, and
-    /// the caller must plan its key again.
+    /// adding one, this waits for one back-off step instead. Either way it notes in `attempt` what
+    /// was tried, and the caller must decide about its key again.
     #[cold]
     pub(crate) fn provide_layer(&self, slot: &Slot, id: PrincipalId, window: Window, attempt: &mut Attempt) {
         // If each thread made a layer, they would evict for memory that nobody needs. But the
@@ -108,7 +109,8 @@ impl Engine {
         self.publish_layer(id, &Layer::reserved(start_ms, shape, memory), window)
     }
 
-    /// Adds a layer to a principal, unless another thread has added one since this one was sized.
+    /// Adds `layer` to a principal as its newest layer. Does nothing if another thread has added a
+    /// layer first.
     pub(crate) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> AddLayerResult {
         let added = self.change(id, |next, _| {
             if !next.keys.ring.is_next(layer, window) {
@@ -125,8 +127,8 @@ impl Engine {
         }
     }
 
-    /// Gives a principal the counters for its sources. Without memory for them, it counts the
-    /// source as ignored.
+    /// Gives a principal the counters of how many new keys each source brings. If there is no
+    /// memory for them, increments `ignored_sources` instead.
     #[cold]
     pub(crate) fn add_sources(&self, id: PrincipalId, now_ms: u64) {
         let Some(memory) = self.reserve_for_name(CountedSources::BYTES) else {
@@ -151,8 +153,8 @@ impl Engine {
     /// Reserves `bytes`, evicting layers and waiting for their readers if necessary. Returns `None`
     /// if the bytes cannot be freed.
     ///
-    /// After a long wait has failed, no call evicts for a second, and all waits are short until a
-    /// layer has been added again. See [`Shortage`].
+    /// A failed long wait starts a [`Shortage`], which lasts until a layer is added. In its first
+    /// second no call evicts. After that second, calls evict again but wait only briefly.
     pub(crate) fn reserve(&self, bytes: u64, wait_policy: WaitPolicy) -> Option<Reservation> {
         self.reserve_while(bytes, wait_policy, &|| true)
     }
@@ -217,9 +219,9 @@ impl Engine {
         self.budget.reserve(bytes)
     }
 
-    /// Evicts the oldest layers of the largest principals, until `bytes` and some headroom will fit
-    /// once their readers are done. Expired layers are evicted first. If that is enough for `bytes`
-    /// without the headroom, all live layers stay.
+    /// Evicts layers until `bytes` will fit once their readers are done, and tries to free some
+    /// headroom, too. Expired layers go first, and then the oldest layers of the largest
+    /// principals.
     fn evict(&self, bytes: u64, is_needed: IsNeeded<'_>) -> Eviction {
         let wanted = bytes.saturating_add(self.budget.limit / EVICTION_HEADROOM_DIVISOR);
         let mut eviction = Eviction::Unrestricted;
@@ -242,6 +244,7 @@ impl Engine {
         // Other threads may evict, too.
         while !self.budget.will_fit(wanted) && is_needed() {
             let Some((Victim { is_expired, .. }, largest)) = by_size.pop() else { break };
+            // Do not start on live layers for the headroom alone.
             if !is_expired && !needs_live_layers {
                 if self.budget.will_fit(bytes) {
                     break;

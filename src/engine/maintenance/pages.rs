@@ -3,7 +3,7 @@
 //! A principal with a key limit stores its keys in a hash *table*, which consists of *pages*. Each
 //! page holds one range of *fingerprints*, which are the keys' hashes. A table grows and shrinks by
 //! *rebuilding* one page: a copy with only the live keys replaces it. A *swap* publishes the copy,
-//! by replacing the whole principal.
+//! by replacing the whole principal. A table has *expired* once all its keys have.
 //!
 //! A page is *sealed* before it is copied, and takes no write from then on. So other calls cannot
 //! invalidate the copy. A call that must write to a sealed page does not wait: it makes the copy
@@ -20,7 +20,8 @@ use crate::sync::Arc;
 impl Engine {
     /// Tries once to give a principal a page to which `key` can be written: it creates the table or
     /// rebuilds the key's page. `is_missing` tells whether the caller still needs that. Returns
-    /// `false` if there is no memory for it. Either way, the caller must plan its key again.
+    /// `false` if there is no memory for it. Either way, the caller must decide about its key
+    /// again.
     #[cold]
     pub(crate) fn provide_page(
         &self,
@@ -54,8 +55,8 @@ impl Engine {
         true
     }
 
-    /// Gives a principal an empty table, if its table has expired, or if it has a key limit and no
-    /// table.
+    /// Replaces a principal's expired table by an empty one. Also gives a first table to a
+    /// principal with a key limit.
     fn begin_table(&self, id: PrincipalId) {
         self.change(id, |next, window| {
             if !next.keys.table().map_or(next.has_key_limit(), |table| table.has_expired(window)) {
@@ -85,9 +86,10 @@ impl Engine {
         page.next()
     }
 
-    /// Changes a table's capacity as `resize` says and rebuilds `page`, if there is one, with one
-    /// swap. `more` is the reservation for the bytes that the resize adds. Returns `None` if there
-    /// was nothing left to do, or if another call has made the resize out of date.
+    /// Applies `resize` to a table's capacity. If `page` is given, rebuilds that page in the same
+    /// swap. If the table grows, `more` must hold the extra bytes, reserved from the memory limit.
+    /// Returns `None` if there was nothing left to do, or if another call has made the resize out
+    /// of date.
     fn rebuild(
         &self,
         id: PrincipalId,

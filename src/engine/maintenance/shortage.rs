@@ -22,8 +22,8 @@ impl Shortage {
         self.0.store(now_ms, Relaxed);
     }
 
-    /// Ends the shortage. Call it after adding a layer, which shows that there is memory again, and
-    /// which a later call could evict.
+    /// Ends the shortage. Call it after adding a layer: there is memory again, and later calls have
+    /// a new layer to evict.
     pub(crate) fn end(&self) {
         if self.is_noted() {
             self.0.store(NEVER, Relaxed);

@@ -5,8 +5,8 @@
 //! *expired parts*: Bloom filter layers and hash tables whose keys have expired. It also shrinks a
 //! half-empty table, one *page* at a time.
 //!
-//! A *cursor* is a sweep's position. Its high bits are the number of a slot. Its low bits name a
-//! page of that principal's table, by the high bits of a key's hash, or *fingerprint*.
+//! A *cursor* is a sweep's position. It holds the number of a slot, and a position in the table of
+//! that slot's principal. A table is ordered by *fingerprint*, which is a key's hash.
 
 use crate::engine::keys::table::FINGERPRINT_BITS;
 use crate::engine::principal::{PrincipalId, View};
@@ -17,11 +17,14 @@ use crate::sync::Ordering::Relaxed;
 
 /// The number of cursor values that belong to one slot.
 const CURSORS_PER_SLOT: u64 = 1 << 40;
-/// The number of consecutive fingerprints that one cursor value stands for.
+/// The number of consecutive fingerprints that one cursor value stands for. A cursor holds only the
+/// high bits of a fingerprint.
 const FINGERPRINTS_PER_CURSOR: u64 = (1 << FINGERPRINT_BITS) / CURSORS_PER_SLOT;
 
 impl Engine {
-    /// Frees the memory of expired keys, and drops idle principals. Call it once per layer period.
+    /// Frees the memory of expired keys, and drops idle principals.
+    ///
+    /// Call it every [`Config::layer_period_ms`](crate::Config::layer_period_ms) milliseconds.
     pub fn sweep(&self, now_ms: u64) -> Swept {
         self.time.advance(now_ms);
         let mut swept = Swept::default();
@@ -57,9 +60,11 @@ impl Engine {
     }
 
     /// Returns the handle of a slot's principal, or `None` if the slot alone shows that there is
-    /// nothing to free. That is so for a limiter's tenant that is not idle and has never grown.
-    /// Skipping those saves nearly all cache misses among many small tenants.
+    /// nothing to free. Skipping such slots saves nearly all cache misses among many small
+    /// principals.
     fn principal_to_sweep(&self, slot: &Slot) -> Option<PrincipalId> {
+        // In a `KeyLimiter`, a principal whose keys never outgrew its first reservation has nothing
+        // to free until it is idle.
         let is_small = self.config.has_only_tables && !slot.has_grown.load(Relaxed);
         if is_small && !slot.is_idle(self.window(self.time.latest_ms())) {
             return None;
@@ -89,13 +94,13 @@ impl Engine {
 
     /// Drops a principal if it is idle and its quota has refilled, so that a new principal of that
     /// name gains no token. Returns the number of its expired layers, or `None` if it stays.
-    ///
-    /// This reads the principal's descriptor (principal/view.rs) before the time of its last call.
-    /// A call notes its time before it changes the descriptor. So if a key was admitted meanwhile,
-    /// this either sees that call's time, or fails to remove the principal.
     #[cold]
     pub(crate) fn drop_if_idle(&self, id: PrincipalId) -> Option<u32> {
         let slot = self.registry.slot(id).filter(|slot| id != PrincipalId::OVERFLOW && slot.is_listed(id))?;
+        // The order matters. The view reads the principal's descriptor (principal/view.rs), and
+        // only then does `is_idle` read `last_call_ms`. A call writes the two in the opposite
+        // order. So if a key was admitted meanwhile, either `is_idle` sees that call's time, or the
+        // removal fails.
         self.view(id, |view| {
             let is_idle = slot.is_idle(view.window);
             if !is_idle || !view.quota_state().is_as_new(self.config.limiter_config(), view.window.now_ms) {
@@ -105,9 +110,9 @@ impl Engine {
         })?
     }
 
-    /// Drops the principal of a view, frees its name and slot, and keeps its counters for the
-    /// totals. Returns the number of its expired layers, or `None` if another call has changed the
-    /// principal, which then stays.
+    /// Drops the principal that `view` has read, and frees its name and slot. Its counters stay in
+    /// [`Engine::totals`]. Returns the number of its expired layers. Returns `None` and drops
+    /// nothing if another call has changed the principal since that read.
     pub(crate) fn drop_principal(&self, view: &View<'_>) -> Option<u32> {
         if !view.remove() {
             return None;

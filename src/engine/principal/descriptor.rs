@@ -1,8 +1,8 @@
 //! The two 128-bit words through which a principal changes without being replaced.
 //!
 //! A principal is published as an immutable *value*. Its [`Descriptor`] describes the last small
-//! *change* to that value, such as one admitted key. Any thread may *finish* that change: it
-//! carries out the change's [`Write`], and adds the change to the sums in [`Finished`]. A *closed*
+//! *change* to that value, such as one admitted key. Any thread may *finish* that change: it writes
+//! the key to memory ([`Write`]), and adds the change to the sums in [`Finished`]. A *closed*
 //! descriptor takes no more changes, so the value must be replaced. view.rs has the protocol.
 //!
 //! ```text
@@ -10,7 +10,9 @@
 //! finished   | number: 16 | keys in the newest layer: 16 | admitted keys: 16 | spent ticks: 64 |
 //! ```
 //!
-//! The change's number, its time and the sums all count from when the value was published.
+//! `charged` says whether the change admits a key, and `kind` is the variant of its `Write`.
+//! `spent ticks` is what the admitted keys have taken from the token bucket, in the bucket's unit
+//! of time. The change's number, its time and the sums all count from when the value was published.
 
 use crate::engine::keys::table::Word;
 use crate::quota::Spent;
@@ -30,7 +32,7 @@ const TO_LAYER: u128 = 1 << 78;
 #[derive(Clone, Copy)]
 pub(crate) enum Write {
     /// Sets the bits of the value's *pending* keys: those that `track_many` has admitted together.
-    /// Usually there are none, and nothing is written.
+    /// Usually there are none, so this variant also serves as "write nothing".
     Pending,
     /// Sets the bits of one key in the newest layer.
     Layer(Place),
@@ -39,8 +41,9 @@ pub(crate) enum Write {
 }
 
 impl Write {
-    /// Returns the write that sets a key's bits at `place` in the newest layer. Returns `None` for
-    /// a place beyond the layer's first 64 GiB, which does not fit into a descriptor.
+    /// Returns the write that sets one key's bits in the newest layer. `place` says which bits.
+    /// Returns `None` if they lie beyond the layer's first 64 GiB, which a descriptor cannot
+    /// address.
     #[inline(always)]
     pub(super) fn to_layer(place: Place) -> Option<Self> {
         (place.pack() < TO_LAYER).then_some(Self::Layer(place))

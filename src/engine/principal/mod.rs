@@ -1,14 +1,15 @@
-//! One principal: the keys that it remembers, its limits, and its counts of new keys.
+//! One principal, such as a Kafka user: the keys that it remembers, its limits, and its counts of
+//! new keys.
 //!
 //! A [`Principal`] is a plain *value*: the principal at one moment. To change it, a thread
-//! publishes a changed copy, or a descriptor of the change (view.rs). The statistics that decide
-//! nothing are in [`Shared`], which all values of a principal share.
+//! publishes a changed copy, or a descriptor of the change (view.rs). Counters that are only
+//! reported are in [`Shared`], which all values of a principal share.
 //!
-//! - A *slot* is the registry's place for one principal at a time. It counts the Known answers of
-//!   all principals that it has ever held.
+//! - A *slot* of the registry holds one principal at a time. It counts the Known answers of all
+//!   principals that it has ever held.
 //! - A key is *live* while the principal remembers it. The *key limit* bounds the live keys.
-//! - The *prepaid keys* are those whose memory a principal reserves when it is created. They are
-//!   stored in an *exact set*, or under a key limit in a hash *table*.
+//! - A new principal reserves memory for its first few keys. That capacity is its *prepaid keys*.
+//!   Such keys are stored in an *exact set*, or under a key limit in a hash *table*.
 //! - A *source* is one of the callers that share a principal, such as an IP address. Its *count* is
 //!   the number of new keys that it has brought recently, and decays with time.
 
@@ -33,8 +34,8 @@ use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
 /// [`Shared`], and the reference counts of three `Arc`s. This number must not grow, or an older
 /// snapshot would not fit into the memory limit under which it was taken.
 const PRINCIPAL_BYTES: u64 = 472;
-/// The bytes reserved for 64 prepaid keys: an exact set, or a table with the counts of up to eight
-/// layer periods. Like [`PRINCIPAL_BYTES`], this number must not grow.
+/// The bytes reserved for 64 prepaid keys. They suffice for an exact set, or for a table if
+/// `Config::layers` is at most 8. Like [`PRINCIPAL_BYTES`], this number must not grow.
 const PREPAID_KEYS_BYTES: u64 = 976;
 
 #[cfg(not(tollgate_loom))]
@@ -47,11 +48,12 @@ const _: () =
 /// After that the handle is *stale*, and calls answer [`Decision::Stale`](crate::Decision::Stale).
 ///
 /// The number holds the principal's slot and the slot's *generation*, which grows each time that
-/// the slot is reused. The slot takes as many of the 32 bits as twice `max_principals` need. The
-/// generation has the rest: 17 bits at the default of 10,000 principals, and 11 bits at 1,000,000.
+/// the slot is reused. The generation has 17 bits at the default of 10,000 principals, and 11 bits
+/// at 1,000,000. The other bits number the slots, of which there can be twice `max_principals`.
+///
 /// A principal holds its slot for at least a window. So an old handle could only be mistaken for
-/// another principal's after it was unused for 2^17 or 2^11 windows. Threads that intern one new
-/// name at once use up a generation each.
+/// another principal's after it was unused for 2^17 or 2^11 windows. Races shorten that time: if
+/// several threads create the same principal at once, each uses up a generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct PrincipalId(pub(crate) u32);
 
@@ -131,10 +133,11 @@ pub(crate) struct Principal {
 impl Principal {
     /// Returns the number of prepaid keys for a new principal with this key limit, from 1 to 64.
     ///
-    /// A `KeyLimiter` uses no exact sets, so its principals prepay no more keys than they may have.
-    /// They prepay at least the default key limit, which applies if their own is cleared. All other
-    /// principals prepay 64.
+    /// That is 64, the size of an exact set, unless the engine belongs to a
+    /// [`KeyLimiter`](crate::KeyLimiter). Such an engine has only tables, which can be smaller.
     pub(crate) fn prepaid_keys_for(key_limit: u64, config: &Config) -> u8 {
+        // A table must also suffice for the default limit, which applies if the principal's own
+        // limit is cleared.
         let configured = config.default_key_limit().filter(|_| config.has_only_tables);
         key_limit.max(configured.unwrap_or(NO_KEY_LIMIT)).clamp(1, EXACT_SET_CAPACITY as u64) as u8
     }
@@ -190,9 +193,9 @@ impl Principal {
         sources.counts.count(source, self.quota_state.period_ms(window.window_ms), window.now_ms)
     }
 
-    /// Returns how many keys below the key limit a source with this count must leave for other
-    /// sources. That is as many as it brings in a window, up to a tenth of the limit. Returns 0 for
-    /// a call without a source, and for a source that has always been the only one.
+    /// Returns the part of the key limit that a source must leave free for other sources:
+    /// `min(its new keys per window, key_limit / 10)`. Returns 0 for a call without a source, and
+    /// for a source that has always been the only one.
     #[inline]
     fn headroom_for_others(&self, source_count: Option<f64>, window: Window) -> u64 {
         let (Some(source_count), Some(sources)) = (source_count, &self.sources) else { return 0 };
@@ -212,8 +215,9 @@ impl Principal {
         self.has_key_limit() && self.sources.as_ref().is_some_and(is_second)
     }
 
-    /// Records that a second source exists, although its key was refused. Returns `None` and
-    /// changes nothing if `source` is not the second one, as when another call was faster.
+    /// Records the principal's second source, whose key was refused. From then on, the first source
+    /// must leave a part of the key limit free. Returns `None` and changes nothing if `source` is
+    /// not the second one, as when another call was faster.
     pub(crate) fn note_second_source(&mut self, source: u64) -> Option<()> {
         if !self.is_second_source(source) {
             return None;

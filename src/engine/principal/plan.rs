@@ -17,7 +17,7 @@ use crate::engine::keys::{Destination, Found, Lookup, Overfill};
 use crate::quota::state::{Payment, Refused};
 use crate::ring::{HashedKey, Window};
 
-/// What a call does with its key if that is not known. All operations renew a known key.
+/// What a call does with an unknown key. All operations renew a known key.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Operation {
     /// Admits and charges the key if the limits allow it, as `track` and `track_from` do.
@@ -35,7 +35,8 @@ pub(crate) struct Attempt {
     /// How far the call may fill the newest layer beyond its capacity.
     pub(crate) overfill: Overfill,
     /// Whether the call has found no memory for a page of the table. This is separate from
-    /// `overfill`, because the principal may get a key limit after the call has added a layer.
+    /// `overfill`, which is also set after a layer was added. If the principal gets a key limit
+    /// just then, the call must still ask for a page.
     pub(crate) has_no_page: bool,
     pub(crate) has_asked_for_source_counts: bool,
     /// The number of back-off steps for which the call has waited while another thread adds a
@@ -53,8 +54,8 @@ pub(crate) enum Missing {
     Page,
     /// The counts of how many new keys each source has brought.
     SourceCounts,
-    /// A record of this refused source, which is the principal's second. Once that record exists,
-    /// the first source must leave a part of the key limit to others.
+    /// A note that the principal has a second source: this one, whose key was refused. Once that is
+    /// noted, the first source must leave a part of the key limit to others.
     SecondSource(u64),
 }
 
@@ -66,10 +67,10 @@ pub(crate) enum Plan {
     New,
     /// Refuse the new key, with this reason and this wait.
     Refuse(Refusal, Refused),
-    /// Set the key's bits in the newest layer. The engine or the caller already knows the key, so
-    /// nothing is charged, and the write needs no descriptor or swap.
+    /// Set the key's bits in the newest layer. This renews a key, or records one for `remember`.
+    /// Nothing is charged, so the write needs no descriptor or swap.
     SetBits(Found),
-    /// Record the key through the descriptor or with a swap, and take its payment if it has one.
+    /// Record the key through the descriptor or with a swap, and charge it if it is newly admitted.
     Record(Record),
 }
 
@@ -80,7 +81,8 @@ impl Plan {
     }
 }
 
-/// A planned change that records one key: where the key was found, where it goes, and its charge.
+/// A planned change that records one key: where the key is stored so far (if anywhere), where it
+/// goes, and its charge.
 #[derive(Clone, Copy)]
 pub(crate) struct Record {
     key: u64,
@@ -94,9 +96,9 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// Returns the write to a layer or the table that records the key. Returns `None` if a
-    /// descriptor cannot express it: the key goes to the exact set, nowhere, or too far into a huge
-    /// layer.
+    /// Returns the write to a layer or the table that records the key. Returns `None` if the key
+    /// goes to the exact set, or is not stored for lack of memory. Also returns `None` for bits
+    /// beyond a layer's first 64 GiB, which a descriptor cannot address.
     #[inline(always)]
     pub(super) fn write(&self) -> Option<Write> {
         match self.destination {
@@ -117,15 +119,15 @@ impl Record {
 }
 
 impl Principal {
-    /// Returns whether any change to this principal could go through its descriptor. That needs a
-    /// table, or else a layer and no windowed limiter. Otherwise each change takes a swap.
+    /// Returns whether at least some changes to this principal can go through its descriptor. If
+    /// not, each change takes a swap.
     #[inline(always)]
     pub(super) fn can_use_descriptor(&self) -> bool {
         self.keys.table().is_some() || !(self.keys.ring.is_empty() || self.quota_state.is_windowed())
     }
 
-    /// Applies a planned change to this unpublished copy of the principal. It leaves out `write`,
-    /// which the copy's first descriptor carries out after the swap.
+    /// Applies a planned change to this unpublished copy of the principal. It does not perform
+    /// `write`, which goes to shared memory and so must wait until the copy is published.
     #[inline(always)]
     pub(crate) fn apply(&mut self, record: &Record, write: Write, window: Window) {
         if let Some(payment) = record.payment {

@@ -1,12 +1,12 @@
-//! Reads a principal's current state: its keys, its tokens, and the waits that follow from them.
+//! Reads a principal's current state: its keys, its quota, and how long a new key must wait.
 //!
-//! A [`Principal`] is an immutable *value*. Small changes since its publication are summed up
-//! beside it, in a [`Finished`] (view.rs). A [`State`] combines both.
+//! A [`Principal`] is an immutable *value*. A [`Finished`] holds the sums of the small changes
+//! since that value was published (view.rs). A [`State`] combines both.
 //!
-//! A key is *live* for a window after it was recorded, and *recent* in the layer period in which it
-//! was recorded. Keys are stored in Bloom filter *layers*, or under a key limit in a hash *table*.
-//! A *source* is one of the callers that share a principal, and `source_count` is the number of new
-//! keys that it has brought recently.
+//! A key is *live* for a window after it was recorded, and *recent* until it is due to be recorded
+//! again. Keys are stored in Bloom filter *layers*, or under a key limit in a hash *table*. A quota
+//! admits one new key for each *token*. A *source* is one of the callers that share a principal,
+//! and `source_count` is the number of new keys that it has brought recently.
 
 use super::descriptor::Finished;
 use super::{Principal, Shared};
@@ -26,7 +26,8 @@ pub(crate) struct State<'a> {
 }
 
 impl<'a> State<'a> {
-    /// Returns the state of a copy that no other thread can see, and that has no changes beside it.
+    /// Returns the state of an unpublished copy of a principal. Such a copy already includes all
+    /// changes.
     #[inline(always)]
     pub(crate) fn of_unpublished(principal: &'a Principal, window: Window) -> Self {
         Self { principal, finished: Finished::default(), window }
@@ -87,11 +88,11 @@ impl<'a> State<'a> {
         !self.principal.keys.pending().is_empty()
     }
 
-    /// Returns whether a key is live at the time of `window`.
+    /// Returns whether a key is live at `window.now_ms`.
     ///
-    /// A caller that does not check [`View::is_consistent`](super::View::is_consistent) must pass a
-    /// time from before it loaded the value. At a later time, a key may look expired here although
-    /// a newer value has renewed it.
+    /// Either read `window.now_ms` before loading the value, or check
+    /// [`View::is_consistent`](super::View::is_consistent) afterwards. Otherwise a key may look
+    /// expired although a newer value has renewed it.
     pub(crate) fn contains(&self, key: HashedKey, window: Window) -> bool {
         self.principal.keys.find(key, window).found != Found::Absent
     }
@@ -107,8 +108,8 @@ impl<'a> State<'a> {
     /// reason is the one with the longer wait.
     #[inline(always)]
     pub(super) fn payment(&self, source: Option<u64>) -> Result<Payment, (Refusal, Refused)> {
-        /// The time over which retries are spread after a refusal by the key limit. It is short,
-        /// because the keys of a period expire together, which admits many callers at once.
+        /// The time over which retries are spread after a refusal by the key limit. It can be
+        /// short: keys expire in batches, so many callers can be admitted at the same moment.
         const SPREAD_MS: u64 = 1000;
         let source_count = source.map(|source| self.principal.source_count(source, self.window));
         let wait_ms = self.key_limit_wait_ms(source_count, 0);
@@ -120,7 +121,8 @@ impl<'a> State<'a> {
     }
 
     /// Returns why a new key would be refused now, or `None` if the quota and the key limit both
-    /// admit it. For the overflow principal, the reason is always [`Refusal::Overflow`].
+    /// admit it. The reason is always [`Refusal::Overflow`] for the principal that names share when
+    /// they get none of their own.
     pub(crate) fn refusal(&self, source: Option<u64>) -> Option<Refusal> {
         let (refusal, _) = self.payment(source).err()?;
         Some(if self.principal.has_name() { refusal } else { Refusal::Overflow })

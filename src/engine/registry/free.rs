@@ -4,8 +4,8 @@
 //! that stalled between reading the top and replacing it cannot put an old top back (the ABA
 //! problem). A stalled thread holds up no other.
 //!
-//! A slot is emptied and linked, then pushed with release. It is popped with acquire, so the next
-//! thread sees both.
+//! A push has release ordering, and a pop has acquire. So the thread that pops a slot sees that the
+//! slot is empty, and which slot lies below it.
 
 use crate::sync::{
     step, AtomicU32, AtomicU64,

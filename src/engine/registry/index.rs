@@ -12,8 +12,9 @@
 //! To add a name, a thread takes an empty entry, and sets its bit by compare-and-swap. That fails
 //! if the bucket has changed since the thread searched it. So no name is added twice.
 //!
-//! A name whose bucket is full gets no principal. With `max_principals` names that happens to one
-//! in 10^16. With twice as many, which is the registry's maximum, it happens to one in 400 million.
+//! A name whose bucket is full gets no principal. If the index holds `max_principals` names, the
+//! chance that a new name finds its bucket full is 1 in 10^16. At the registry's maximum of twice
+//! as many, the chance is 1 in 400 million.
 
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{step, AtomicU32, AtomicU64};

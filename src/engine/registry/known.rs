@@ -38,8 +38,8 @@ impl KnownCounts {
         self.0[row][slot].fetch_add(known, Relaxed);
     }
 
-    /// Sets the count of an unused slot to the one from a snapshot. That may be any number, so the
-    /// sums over the rows saturate.
+    /// Sets the count of an unused slot, when the engine is restored from a snapshot. `count` may
+    /// be as large as `u64::MAX`, which is why `of` and `total` use saturating additions.
     pub(crate) fn restore(&self, slot: usize, count: u64) {
         if let Some(held) = self.0[OWN_ROWS].get(slot) {
             held.store(count, Relaxed);

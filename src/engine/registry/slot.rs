@@ -1,13 +1,13 @@
-//! A *slot*: the registry's place for one principal at a time.
+//! A *slot* of the registry, which holds one principal at a time.
 //!
 //! The principal is an immutable value in an arc-swap cell. The cell swaps with release and loads
-//! with acquire. So whoever loads a value sees the bits that were set and the times that were noted
-//! before it was published.
+//! with acquire. So whoever loads a value sees all writes from before its publication, such as a
+//! Bloom filter's bits and `last_call_ms`.
 //!
 //! A *handle* consists of the slot's number and its *generation*, which grows with each principal.
-//! It is *stale* once its principal has left the slot. A principal is *listed* once it has its
-//! current limits, and only then do callers get its handle. A *sweep* frees expired keys and idle
-//! principals.
+//! It is *stale* once its principal has left the slot. Limits may change while a principal is being
+//! created. So callers get its handle only once it is *listed*: marked as having the latest limits.
+//! A *sweep* frees expired keys and idle principals.
 
 use crate::engine::principal::{Loaded, Principal, PrincipalId, Published};
 use crate::ring::Window;
@@ -21,7 +21,8 @@ pub(crate) struct Slot {
     pub(crate) principal: Swap<Published>,
     /// The engine's time of the principal's latest call.
     pub(crate) last_call_ms: AtomicU64,
-    /// The handle of the slot's latest principal. Its lowest bit is replaced by [`LISTED`].
+    /// The handle of the slot's latest principal. Its lowest bit is used for [`LISTED`]. Nothing is
+    /// lost: that bit is part of the slot's number, which never changes.
     handle: AtomicU32,
     /// Whether a thread is adding a Bloom filter layer to the principal. This only keeps others
     /// from doing the same work, so any value is safe.
