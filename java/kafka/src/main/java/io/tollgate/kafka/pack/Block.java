@@ -19,8 +19,9 @@ public final class Block implements Summary {
     private static final int OVERHEAD_BYTES = 88 + 16 + 8;
 
     /**
-     * The timestamp below which an entry is assumed never to expire. Kafka's expiry check subtracts
-     * the timestamp from the current time, which overflows near {@code Long.MIN_VALUE}.
+     * The timestamp below which an entry is assumed never to expire. Kafka computes an entry's age
+     * as {@code now - timestamp}. Near {@code Long.MIN_VALUE} that overflows, and the age becomes
+     * negative.
      */
     private static final long FAR_PAST_MS = Long.MIN_VALUE + (1L << 45);
 

@@ -398,8 +398,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Returns the epoch and last offset of each entry, which take far less heap than the result of
-     * {@link #freeze}. The caller must hold the log's lock.
+     * Returns a compact copy of each producer's epoch and last offset, as Kafka's log cleaner needs
+     * them. The caller must hold the log's lock.
      */
     public synchronized LastBatches lastBatches() {
         LastBatches batches = new LastBatches(unpacked.size(), packed);

@@ -106,9 +106,9 @@ final class SortingReader {
     }
 
     /**
-     * Sorts the rows in the buffer, passes them on as blocks or entries, and empties the buffer. If
-     * the producer IDs are too far apart to fit into a key, their lowest bits are ignored, so the
-     * order is only rough.
+     * Sorts the rows in the buffer, hands them to the reader's caller in that order, and empties
+     * the buffer. If the producer IDs are too far apart to fit into a key, their lowest bits are
+     * ignored, so the order is only rough.
      */
     private void flush() {
         long lowest = Long.MAX_VALUE;

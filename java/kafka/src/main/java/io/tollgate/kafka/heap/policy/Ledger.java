@@ -15,8 +15,9 @@ import java.util.stream.Stream;
  *
  * <p>It keeps an <i>account</i> for each user and each IP address. Admitted state is <i>charged</i>
  * to both accounts. A charge expires after a <i>window</i> that depends on the {@link Kind} of
- * state. For an entry, that is the time until it is idle and could be evicted. A client with few
- * charges is <i>light</i>, and any other is <i>heavy</i>.
+ * state. For an entry, that is the time until it is idle and could be evicted. An account is
+ * <i>light</i> if its charges are small compared with the memory that is still free, and otherwise
+ * <i>heavy</i>.
  *
  * <p>The {@link Plan} says which kinds of state are limited. The memory that is left for them is
  * divided into four <i>pools</i> ({@link AdmissionPools}). A request tries them in this order:

@@ -25,23 +25,23 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
     public static final int VERIFICATION_BYTES = ObjectSizes.HERE.verification();
 
     /**
-     * The refusal threshold in a large heap, as a multiple of the budget. That leaves space for a
-     * full budget of busy producers, beside a leak of the same size whose entries cannot be evicted
-     * yet.
+     * The maximum refusal threshold, as a multiple of the budget. It allows one budget for busy
+     * producers, and a second one for a leak whose entries are not idle yet.
      */
     private static final double MAX_REFUSAL_FACTOR = 2;
     /**
-     * The threshold of the last resort in a large heap, as a multiple of the budget. The garbage
-     * collector and Kafka's producer snapshots need the rest of the heap.
+     * The maximum threshold of the last resort, as a multiple of the budget. The garbage collector
+     * and Kafka's producer snapshots need the rest of the heap.
      */
     private static final double MAX_LAST_RESORT_FACTOR = 2.5;
     /**
-     * The cap on the refusal threshold in a small heap: {@code budget + (available heap - budget) /
-     * 2}.
+     * The fraction of the spare heap ({@code available heap - budget}) that producer state may fill
+     * before refusals begin. It lowers the refusal threshold in a small heap.
      */
     private static final double REFUSAL_SPARE_HEAP_RATIO = 1.0 / 2;
     /**
-     * The cap on the headroom in a small heap: {@code (available heap - refusal threshold) / 4}.
+     * The fraction of the spare heap ({@code available heap - refusal threshold}) that may be
+     * headroom. It lowers the last resort in a small heap.
      */
     private static final double HEADROOM_SPARE_HEAP_RATIO = 1.0 / 4;
     /** The minimum headroom, as a fraction of the budget, so that even a small heap has some. */

@@ -63,8 +63,8 @@ public final class Trend {
 
     /**
      * Returns a cautious forecast, which predicts growth only if the amount has grown on every day
-     * of the history. Its rate is that of the last day. It levels off at the size where Kafka would
-     * expire as much as the slowest of those days has added.
+     * of the history. Its rate is that of the last day. It ends at the size {@code slowest daily
+     * rate * expirationMs}, where Kafka expires as much as clients add.
      *
      * @param expirationMs the age at which Kafka removes this state
      */

@@ -65,7 +65,10 @@ public final class Snapshots {
         this.space = space;
     }
 
-    /** Notes that a broker is running, which undoes {@link #stop}. */
+    /**
+     * Notes that a broker is running. Whether to split a snapshot then depends on the current size
+     * of producer state, not on its size at an earlier shutdown.
+     */
     public void resume() {
         fittedAtStop = null;
     }

@@ -14,7 +14,8 @@ public final class Brokers {
     /**
      * One broker that uses the heap budget.
      *
-     * @param newIds describes how many new producer IDs a user has created, for log messages
+     * @param newIds maps a user's name to a phrase for warnings, which says how many new producer
+     *     IDs that user has created
      */
     public record GuardedBroker(HeapAdapter adapter, UnaryOperator<String> newIds) {}
 

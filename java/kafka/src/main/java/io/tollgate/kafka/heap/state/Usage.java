@@ -29,10 +29,15 @@ public final class Usage {
 
     /**
      * The inputs of a {@link UsageSnapshot} that the background thread updates once in each tick.
-     * That class describes those that have the same name there.
      *
-     * @param oldUnpacks the number of unpacking lookups that are too old to count as recent
+     * @param oldUnpacks the number of lookups that unpacked an entry more than three hours ago. The
+     *     total minus this number gives {@link UsageSnapshot#recentUnpacks}
+     * @param admittedEntryBytes the packed size of the entries that this broker's clients have
+     *     recently added
+     * @param maxReplicas the largest replica count of the partitions that this broker leads
      * @param failoverFactor the factor by which the coordinator's state would grow in a failover
+     * @param hasHeavyTransactionalProducer whether one of the heaviest clients has just sent a
+     *     transactional request that adds state
      */
     public record TickReadings(
             long oldUnpacks,
