@@ -7,6 +7,7 @@ pub mod turns;
 
 use std::fmt::Debug;
 use std::hash::{BuildHasherDefault, Hasher};
+use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::{Arc, Barrier};
 use tollgate::{Config, ConfigBuilder, Decision, Engine, PrincipalId, Quota, Stats};
@@ -131,6 +132,10 @@ impl Random {
         self.0 ^= self.0 >> 7;
         self.0 ^= self.0 << 17;
         self.0 % limit
+    }
+
+    pub fn within(&mut self, range: &Range<u64>) -> u64 {
+        range.start + self.below(range.end - range.start)
     }
 }
 

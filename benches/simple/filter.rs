@@ -1,9 +1,13 @@
 //! Measures a filter that has had a steady stream of its expected keys for more than a window.
+//!
+//! The filters' answers are counted, so a stream with another share of repeats than it claims
+//! panics.
 
 use crate::clock::{next_period, since, WINDOW};
-use crate::common::turns::Results;
+use crate::common::turns::{Results, REQUEST};
 use crate::common::{quick, xxh3, Random, RATE, STRANGERS};
 use crate::rings::{FastbloomRing, ProbabilisticRing, SbbfRing};
+use crate::streams::{Mix, Zipf};
 use crate::timer::Timer;
 use std::hint::black_box;
 use std::time::Instant;
@@ -13,6 +17,14 @@ const MILLION: u64 = 1_000_000;
 /// In the last of so many periods, a filter drops its first layer.
 const PERIODS_TO_FILL: u64 = 5;
 const KEYS_PER_TURN: usize = 1 << 15;
+/// A result's name, the call, and the percentage of repeats.
+const MIXES: [(&str, Call, u64); 4] = [
+    ("repeats_50", Call::Insert, 50),
+    ("repeats_90", Call::Insert, 90),
+    ("repeats_50_many", Call::InsertMany, 50),
+    ("repeats_90_many", Call::InsertMany, 90),
+];
+const ONLY_NEW: [(&str, Call, u64); 2] = [("new", Call::Insert, 0), ("new_many", Call::InsertMany, 0)];
 
 pub trait Key: AsKey {
     fn numbered(number: u64) -> Self;
@@ -53,6 +65,13 @@ enum Call {
 trait Contestant<K> {
     /// Returns how many answers were true.
     fn handle(&mut self, call: Call, keys: &[K]) -> usize;
+
+    /// Adds the first keys of a period in the fastest way.
+    fn fill(&mut self, keys: &[K]) {
+        for request in keys.chunks(REQUEST) {
+            self.handle(Call::InsertMany, request);
+        }
+    }
 }
 
 #[inline]
@@ -81,6 +100,10 @@ impl<K: Key> Contestant<K> for FastbloomRing {
             Call::ContainsMany => count(keys, |key| self.contains(newest, key.hash_for_peer())),
         }
     }
+
+    fn fill(&mut self, keys: &[K]) {
+        FastbloomRing::fill(self, keys.iter().map(K::hash_for_peer));
+    }
 }
 
 impl<K: Key> Contestant<K> for SbbfRing {
@@ -106,56 +129,166 @@ fn filter_for(expected_keys: u64) -> LayeredBloomFilter {
     LayeredBloomFilter::builder(expected_keys, WINDOW, RATE).clock(move || since(start)).build().unwrap()
 }
 
-pub fn calls<K: Key>(comparison: &str, expected_keys: u64) -> Results {
-    let expected_keys = if quick() { expected_keys.min(100_000) } else { expected_keys };
-    let per_period = expected_keys / 3;
-    let mut contestants: [(&str, &mut dyn Contestant<K>); 3] = [
-        ("tollgate", &mut filter_for(expected_keys)),
-        ("fastbloom", &mut FastbloomRing::new(per_period)),
-        ("sbbf", &mut SbbfRing::new(per_period)),
-    ];
-    let mut timer = Timer::default();
-    let mut measure = |name: &str, call: Call, keys: &[K], per_turn: usize, expected: bool| {
-        for (contestant, filter) in &mut contestants {
+fn keys_of<K: Key>(numbers: impl IntoIterator<Item = u64>) -> Vec<K> {
+    numbers.into_iter().map(K::numbered).collect()
+}
+
+fn short_turns() -> usize {
+    if quick() {
+        1
+    } else {
+        16
+    }
+}
+
+/// Tollgate and the rings, which all get the same keys.
+struct Race<K> {
+    contestants: [(&'static str, Box<dyn Contestant<K>>); 3],
+    /// A third of the expected keys.
+    per_period: u64,
+    mix: Mix,
+    timer: Timer,
+}
+
+impl<K: Key> Race<K> {
+    fn new(expected_keys: u64) -> Self {
+        let expected_keys = if quick() { expected_keys.min(100_000) } else { expected_keys };
+        let per_period = expected_keys / 3;
+        Self {
+            contestants: [
+                ("tollgate", Box::new(filter_for(expected_keys))),
+                ("fastbloom", Box::new(FastbloomRing::new(per_period))),
+                ("sbbf", Box::new(SbbfRing::new(per_period))),
+            ],
+            per_period,
+            mix: Mix::new(),
+            timer: Timer::default(),
+        }
+    }
+
+    /// Begins a period with these keys, which are not timed.
+    fn fill_period(&mut self, keys: &[K]) {
+        next_period();
+        for (_, filter) in &mut self.contestants {
+            filter.fill(keys);
+        }
+    }
+
+    fn fill_periods(&mut self, periods: u64, keys_per_period: u64) {
+        for _ in 0..periods {
+            self.mix.begin_period();
+            let keys = keys_of(self.mix.new_keys(keys_per_period));
+            self.fill_period(&keys);
+        }
+    }
+
+    /// In each turn, `true_percent` of the answers must be true.
+    fn measure(&mut self, name: &str, call: Call, keys: &[K], per_turn: usize, true_percent: u64) {
+        let expected_true = per_turn * true_percent as usize / 100;
+        for (contestant, filter) in &mut self.contestants {
             for turn in keys.chunks(per_turn) {
-                timer.turn(format!("{name}/{contestant}"), turn, expected, &mut |keys| {
-                    filter.handle(call, keys)
-                });
+                let mut handle = |keys: &[K]| filter.handle(call, keys);
+                self.timer.mixed_turn(format!("{name}/{contestant}"), turn, expected_true, &mut handle);
             }
         }
-    };
+    }
 
-    // A turn of new keys is a whole period, so it includes making or clearing a layer.
-    let periods = if quick() { 1 } else { (MILLION / per_period).max(1) };
-    let mut end = 0;
-    for (name, call, periods) in [
-        ("fill", Call::InsertMany, PERIODS_TO_FILL),
-        ("new", Call::Insert, periods),
-        ("new_many", Call::InsertMany, periods),
-    ] {
+    /// A turn is a whole period, so it includes making or clearing a layer.
+    fn insert_whole_periods(&mut self, (name, call, repeat_percent): (&str, Call, u64)) {
+        let new_percent = 100 - repeat_percent;
+        let calls = self.per_period * 100 / new_percent;
+        let periods = if quick() { 1 } else { (MILLION / calls).max(3) };
         for _ in 0..periods {
             next_period();
-            let keys: Vec<_> = (end..end + per_period).map(K::numbered).collect();
-            measure(name, call, &keys, keys.len(), true);
-            end += per_period;
+            self.mix.begin_period();
+            let keys = keys_of(self.mix.draw(calls, self.per_period));
+            self.measure(name, call, &keys, keys.len(), new_percent);
         }
     }
 
-    let turns = if quick() { 1 } else { 16 };
-    let mut random = Random(1);
-    for (name, call, range, expected) in [
-        ("present", Call::Contains, end - 3 * per_period..end, true),
-        ("present_many", Call::ContainsMany, end - 3 * per_period..end, true),
-        ("absent", Call::Contains, STRANGERS..2 * STRANGERS, false),
-        ("absent_many", Call::ContainsMany, STRANGERS..2 * STRANGERS, false),
-        ("known", Call::Insert, end - per_period..end, false),
-        ("known_many", Call::InsertMany, end - per_period..end, false),
-    ] {
-        let draw = |_| K::numbered(range.start + random.below(range.end - range.start));
-        let keys: Vec<_> = (0..turns * KEYS_PER_TURN).map(draw).collect();
-        measure(name, call, &keys, KEYS_PER_TURN, expected);
+    fn insert_within_period(&mut self, (name, call, repeat_percent): (&str, Call, u64)) {
+        let new_percent = 100 - repeat_percent;
+        // The turns of all streams together must not overfill the period.
+        let calls = (KEYS_PER_TURN as u64).min(self.per_period / 10);
+        let keys = keys_of((0..short_turns()).flat_map(|_| self.mix.draw(calls, calls * new_percent / 100)));
+        self.measure(name, call, &keys, calls as usize, new_percent);
     }
-    timer.results(comparison)
+
+    /// The calls that add no key.
+    fn look_up(&mut self) {
+        let recent = self.mix.recent();
+        let window = recent.end - 3 * self.per_period..recent.end;
+        let strangers = STRANGERS..2 * STRANGERS;
+        let mut random = Random(1);
+        for (name, call, range, true_percent) in [
+            ("present", Call::Contains, &window, 100),
+            ("present_many", Call::ContainsMany, &window, 100),
+            ("recent", Call::Contains, &recent, 100),
+            ("absent", Call::Contains, &strangers, 0),
+            ("absent_many", Call::ContainsMany, &strangers, 0),
+            ("known", Call::Insert, &recent, 0),
+            ("known_many", Call::InsertMany, &recent, 0),
+        ] {
+            let keys = keys_of((0..short_turns() * KEYS_PER_TURN).map(|_| random.within(range)));
+            self.measure(name, call, &keys, KEYS_PER_TURN, true_percent);
+        }
+    }
+}
+
+/// Streams whose keys are all new, all known or all absent.
+pub fn calls<K: Key>(comparison: &str, expected_keys: u64) -> Results {
+    let mut race = Race::<K>::new(expected_keys);
+    race.fill_periods(PERIODS_TO_FILL, race.per_period);
+    for stream in ONLY_NEW {
+        race.insert_whole_periods(stream);
+    }
+    race.look_up();
+    race.timer.results(comparison)
+}
+
+/// Random mixes of new keys and repeats.
+pub fn mixed(comparison: &str, expected_keys: u64) -> Results {
+    let mut race = Race::<u64>::new(expected_keys);
+    race.fill_periods(PERIODS_TO_FILL, race.per_period);
+    for stream in MIXES {
+        race.insert_whole_periods(stream);
+    }
+    race.timer.results(comparison)
+}
+
+/// The streams of [`calls`] and [`mixed`] in filters for 30 million keys. Whole periods would take
+/// minutes, so the turns are short and begin in the middle of a period. They leave out making or
+/// clearing a layer.
+pub fn large() -> Results {
+    let mut race = Race::<u64>::new(30 * MILLION);
+    race.fill_periods(PERIODS_TO_FILL - 1, race.per_period);
+    race.fill_periods(1, race.per_period / 2);
+    for stream in ONLY_NEW.into_iter().chain(MIXES) {
+        race.insert_within_period(stream);
+    }
+    race.look_up();
+    race.timer.results("large")
+}
+
+/// A million UUIDs, of which a few come all the time and most are rare. Unlike a mix, this stream
+/// also renews keys of earlier periods. A turn is a whole period.
+pub fn zipf() -> Results {
+    let mut race = Race::<String>::new(MILLION);
+    let mut zipf = Zipf::new(3 * race.per_period);
+    for _ in 0..PERIODS_TO_FILL {
+        let mut numbers = zipf.draw(race.per_period);
+        numbers.sort_unstable();
+        numbers.dedup();
+        race.fill_period(&keys_of(numbers));
+    }
+    for _ in 0..if quick() { 1 } else { 3 } {
+        for (name, call) in [("zipf", Call::Insert), ("zipf_many", Call::InsertMany)] {
+            next_period();
+            let keys = keys_of(zipf.draw(race.per_period));
+            race.measure(name, call, &keys, keys.len(), 100 - Zipf::REPEAT_PERCENT);
+        }
+    }
+    race.timer.results("strings")
 }
 
 /// New strings, beside a peer that is too slow to take part in all of [`calls`].

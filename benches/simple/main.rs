@@ -8,6 +8,7 @@ mod governors;
 mod limiter;
 mod maps;
 mod rings;
+mod streams;
 mod threads;
 mod timer;
 
@@ -18,8 +19,11 @@ fn main() {
             ("filter", threads::filter),
             ("filter_small", || filter::calls::<u64>("small", 10_000)),
             ("filter_million", || filter::calls::<u64>("million", 1_000_000)),
-            ("filter_large", || filter::calls::<u64>("large", 10_000_000)),
+            ("filter_large", filter::large),
             ("filter_strings", || filter::calls::<String>("strings", 1_000_000)),
+            ("filter_mixed/small", || filter::mixed("small", 10_000)),
+            ("filter_mixed/million", || filter::mixed("million", 1_000_000)),
+            ("filter_zipf", filter::zipf),
             ("filter_probabilistic", filter::beside_probabilistic),
             ("filter_memory", filter::memory),
             ("filter_slowest", filter::slowest),

@@ -5,7 +5,7 @@
 
 use crate::clock::{since, PERIOD_SECONDS};
 use crate::common::RATE;
-use fastbloom::AtomicBloomFilter;
+use fastbloom::{AtomicBloomFilter, BloomFilter};
 use probabilistic_rs::ebloom::{
     config::ExpiringFilterConfig, filter::ExpiringBloomFilter, traits::ExpiringBloomFilterOps,
 };
@@ -30,6 +30,18 @@ impl FastbloomRing {
 
     pub fn bits(&self) -> usize {
         self.layers.iter().map(AtomicBloomFilter::num_bits).sum()
+    }
+
+    /// Replaces the newest layer with one that holds `hashes`. That is several times as fast as
+    /// `insert`, because the cache misses of plain writes overlap.
+    pub fn fill(&mut self, hashes: impl Iterator<Item = u64>) {
+        let newest = self.rotate();
+        let layer = &mut self.layers[newest];
+        let mut plain = BloomFilter::with_num_bits(layer.num_bits()).hashes(layer.num_hashes());
+        for hash in hashes {
+            plain.insert_hash(hash);
+        }
+        *layer = AtomicBloomFilter::from_vec(plain.iter().collect()).hashes(layer.num_hashes());
     }
 
     #[inline]

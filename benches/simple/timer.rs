@@ -18,10 +18,21 @@ impl Timer {
         expected: bool,
         handle: &mut dyn FnMut(&[K]) -> usize,
     ) {
+        self.mixed_turn(name, keys, if expected { keys.len() } else { 0 }, handle);
+    }
+
+    /// Like [`turn`](Self::turn), but about `expected_true` of the answers must be true.
+    pub fn mixed_turn<K>(
+        &mut self,
+        name: String,
+        keys: &[K],
+        expected_true: usize,
+        handle: &mut dyn FnMut(&[K]) -> usize,
+    ) {
         let began = Instant::now();
         let true_answers: usize = keys.chunks(REQUEST).map(|request| handle(black_box(request))).sum();
         let nanoseconds = began.elapsed().as_nanos() as f64 / keys.len() as f64;
-        let wrong = if expected { keys.len() - true_answers } else { true_answers };
+        let wrong = true_answers.abs_diff(expected_true);
         // False positives, and tokens that have come meanwhile.
         assert!(wrong <= keys.len() / 100, "{name}: {wrong} of {} answers are wrong", keys.len());
         let best = self.0.entry(name).or_insert(nanoseconds);
