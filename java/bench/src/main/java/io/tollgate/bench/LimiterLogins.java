@@ -2,10 +2,12 @@ package io.tollgate.bench;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
+import com.github.benmanes.caffeine.cache.Ticker;
 import io.tollgate.KeyLimiter;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,6 +15,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import org.openjdk.jmh.annotations.AuxCounters;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.Fork;
@@ -26,35 +29,51 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * A pool of 200 threads serves 100,000 tenants, each at its limit of five sessions. An operation
- * logs a tenant's oldest session out, and a new one in. The report takes the CPU time of the whole
- * process, which includes the collector and Caffeine's upkeep. That clock is coarse, so the
+ * A pool of 200 threads serves 100,000 tenants that come and go. An operation is a login. A tenant
+ * at its limit of five sessions logs its oldest one out first. After ten logins the tenant leaves
+ * without a word, so it has to expire, and a tenant with a new name takes its seat.
+ *
+ * <p>Both contestants have a clock that the logins move on. The report takes the CPU time of the
+ * whole process, which includes the collector and Caffeine's upkeep. That time is coarse, so the
  * iterations are long. The heap is touched beforehand, or the peer would pay for page faults.
  */
-@Warmup(iterations = 3, time = 1)
+@Warmup(iterations = 1, time = 1)
 @Measurement(iterations = 4, time = 1)
 @Fork(
         value = 1,
         jvmArgs = {"-Xms1g", "-Xmx1g", "-XX:+UseG1GC", "-XX:+AlwaysPreTouch"})
-@OperationsPerInvocation(LimiterLogins.TENANTS)
+@OperationsPerInvocation(LimiterLogins.LOGINS_PER_PERIOD)
 public class LimiterLogins extends Measured {
-    static final int TENANTS = 100_000;
+    private static final int SEATS = 100_000;
+    /** In a round, the tenant in each seat logs in once. */
+    private static final int ROUNDS_PER_PERIOD = 3;
+
+    static final int LOGINS_PER_PERIOD = ROUNDS_PER_PERIOD * SEATS;
+
+    private static final int LOGINS_PER_TENANT = 10;
+    /** Includes the tenants that have left, until they are dropped. */
+    private static final int MAX_TENANTS = 3 * SEATS;
+
     private static final int THREADS = 200;
     private static final int SESSIONS = 5;
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final List<String> NAMES =
-            Arrays.stream(Ids.shuffled(0, TENANTS)).mapToObj(i -> "tenant-" + i).toList();
+    /** Tollgate's tenants expire at the end of a period, so each whole period has the same work. */
+    private static final Duration PERIOD = HOUR.dividedBy(3);
+    /** After so many periods, both contestants drop as many tenants as they create. */
+    private static final int PERIODS_TO_FILL = 8;
+
+    private static final long[] SHUFFLED = Ids.shuffled(0, SEATS);
 
     @Benchmark
     public void tollgate(Ours service, CpuTime time) throws InterruptedException, ExecutionException {
-        service.serveAllTenants();
-        time.count(TENANTS);
+        service.servePeriod();
+        time.count(LOGINS_PER_PERIOD);
     }
 
     @Benchmark
     public void caffeine(Peer service, CpuTime time) throws InterruptedException, ExecutionException {
-        service.serveAllTenants();
-        time.count(TENANTS);
+        service.servePeriod();
+        time.count(LOGINS_PER_PERIOD);
     }
 
     @State(Scope.Thread)
@@ -86,50 +105,116 @@ public class LimiterLogins extends Measured {
         }
     }
 
+    /** The system's monotonic clock, plus the time that was skipped. */
+    static final class SkippingClock implements InstantSource, Ticker {
+        private final AtomicLong offsetNanos = new AtomicLong(-System.nanoTime());
+
+        void skip(Duration time) {
+            offsetNanos.addAndGet(time.toNanos());
+        }
+
+        @Override
+        public long read() {
+            return System.nanoTime() + offsetNanos.get();
+        }
+
+        @Override
+        public long millis() {
+            return read() / 1_000_000;
+        }
+
+        @Override
+        public Instant instant() {
+            return Instant.ofEpochMilli(millis());
+        }
+    }
+
     @State(Scope.Benchmark)
     public abstract static class Service {
+        final SkippingClock clock = new SkippingClock();
+
         private final ExecutorService pool = Executors.newFixedThreadPool(THREADS);
-        private long oldestSession;
+        private final String[] names = new String[SEATS];
+        private final byte[] logins = new byte[SEATS];
+        private final AtomicLong arrivals = new AtomicLong();
+        private int rounds;
+        private long arrivalsAfterFill;
+        private long tenantsAfterFill;
 
         abstract boolean logIn(String tenant, long session);
 
         abstract boolean logOut(String tenant, long session);
 
-        /** Adds the tenants in another order than they are served, which spreads them in memory. */
+        /** Returns how many tenants the contestant holds, including those that have left. */
+        abstract long tenants();
+
         @Setup
-        public void fill() {
-            for (int tenant = 0; tenant < TENANTS; tenant++) {
-                String name = "tenant-" + tenant;
-                for (int session = 0; session < SESSIONS; session++) {
-                    require(logIn(name, session), name);
-                }
-                require(!logIn(name, SESSIONS), name);
+        public void fill() throws InterruptedException, ExecutionException {
+            for (int period = 0; period < PERIODS_TO_FILL; period++) {
+                servePeriod();
             }
+            for (int seat = 0; seat < SEATS; seat++) {
+                if (logins[seat] >= SESSIONS) {
+                    require(!logIn(names[seat], logins[seat]), names[seat]);
+                }
+            }
+            arrivalsAfterFill = arrivals.get();
+            tenantsAfterFill = tenants();
         }
 
+        /** Fails unless the contestant has created tenants, and has dropped about as many. */
         @TearDown
         public void stop() {
             pool.shutdown();
+            // No name comes twice, so each arrival whose login has passed has created a tenant.
+            long created = arrivals.get() - arrivalsAfterFill;
+            long held = tenants();
+            long dropped = tenantsAfterFill + created - held;
+            long expected = (long) (rounds - PERIODS_TO_FILL * ROUNDS_PER_PERIOD) * SEATS / LOGINS_PER_TENANT;
+            String counts = "tenants: " + created + " created, " + dropped + " dropped, " + held + " held";
+            if (created != expected || dropped < created * 3 / 4 || held < SEATS || held > MAX_TENANTS) {
+                throw new IllegalStateException(counts + ", but " + expected + " should have come and gone");
+            }
+            System.out.println(counts);
         }
 
-        void serveAllTenants() throws InterruptedException, ExecutionException {
-            long session = oldestSession++;
-            int share = TENANTS / THREADS;
+        void servePeriod() throws InterruptedException, ExecutionException {
+            for (int i = 0; i < ROUNDS_PER_PERIOD; i++) {
+                serveRound(rounds++);
+            }
+        }
+
+        private void serveRound(int round) throws InterruptedException, ExecutionException {
             List<Future<?>> tasks = new ArrayList<>();
-            for (int first = 0; first < TENANTS; first += share) {
-                List<String> tenants = NAMES.subList(first, first + share);
-                tasks.add(pool.submit(() -> replace(tenants, session)));
+            for (int thread = 0; thread < THREADS; thread++) {
+                int share = thread;
+                tasks.add(pool.submit(() -> serveShare(round, share)));
             }
             for (Future<?> task : tasks) {
                 task.get();
             }
         }
 
-        private void replace(List<String> tenants, long session) {
-            for (String tenant : tenants) {
-                require(logOut(tenant, session), tenant);
-                require(logIn(tenant, session + SESSIONS), tenant);
+        private void serveShare(int round, int share) {
+            clock.skip(PERIOD.dividedBy(ROUNDS_PER_PERIOD * THREADS));
+            int size = SEATS / THREADS;
+            for (int i = share * size; i < (share + 1) * size; i++) {
+                // Each round has another order, or tenants would be served as they lie in memory.
+                serve(round, (int) SHUFFLED[(int) (SHUFFLED[i] + round) % SEATS]);
             }
+        }
+
+        private void serve(int round, int seat) {
+            if (round == 0 || (round + seat) % LOGINS_PER_TENANT == 0) {
+                names[seat] = "tenant-" + arrivals.getAndIncrement();
+                logins[seat] = 0;
+            }
+            String tenant = names[seat];
+            int session = logins[seat]++;
+            if (session >= SESSIONS) {
+                require(logOut(tenant, session - SESSIONS), tenant);
+            }
+            require(logIn(tenant, session), tenant);
         }
 
         private static void require(boolean isRight, String tenant) {
@@ -143,8 +228,14 @@ public class LimiterLogins extends Measured {
         private final KeyLimiter limiter = KeyLimiter.builder()
                 .keyLimit(SESSIONS)
                 .window(HOUR)
-                .maxTenants(TENANTS * 5 / 4)
+                .maxTenants(MAX_TENANTS)
+                .clock(clock)
                 .build();
+
+        @Override
+        long tenants() {
+            return limiter.tenants();
+        }
 
         @Override
         boolean logIn(String tenant, long session) {
@@ -161,12 +252,18 @@ public class LimiterLogins extends Measured {
     public static class Peer extends Service {
         private final LoadingCache<String, Map<Long, Long>> tenants = Caffeine.newBuilder()
                 .expireAfterAccess(HOUR)
-                .initialCapacity(TENANTS)
+                .ticker(clock)
+                .initialCapacity(MAX_TENANTS)
                 .build(tenant -> new HashMap<>(SESSIONS));
 
         @Override
+        long tenants() {
+            return tenants.estimatedSize();
+        }
+
+        @Override
         boolean logIn(String tenant, long session) {
-            long now = System.currentTimeMillis();
+            long now = clock.millis();
             Map<Long, Long> sessions = tenants.get(tenant);
             synchronized (sessions) {
                 if (sessions.size() == SESSIONS) {
