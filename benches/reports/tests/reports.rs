@@ -121,6 +121,24 @@ fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
 }
 
 #[test]
+fn the_chart_shows_the_losses_of_ordinary_streams() {
+    let round = json!({
+        "million/recent/tollgate": [150.0],
+        "million/recent/fastbloom": [100.0],
+        "small/repeats_50/tollgate": [120.0],
+        "small/repeats_50/fastbloom": [100.0],
+        "strings/zipf/tollgate": [110.0],
+        "strings/zipf/fastbloom": [100.0],
+    });
+    let directory = report_after("streams", "simple.json", &[round]);
+    let chart = fs::read_to_string(directory.join("bench/benchmarks.svg")).unwrap();
+    for text in ["a recent key", "10,000 keys", "UUID"] {
+        assert!(chart.contains(text), "the chart lacks {text}");
+    }
+    assert_eq!(chart.matches("#D55E00").count(), 3, "each has the colour of a loss");
+}
+
+#[test]
 fn more_throughput_on_two_threads_is_a_win() {
     let round = json!({ "filter_new/tollgate": [100.0], "filter_new/tollgate_two": [120.0] });
     let row = row_after("throughput", "simple.json", &[round]);

@@ -107,10 +107,12 @@ fn for_page(rows: &[Measured]) -> String {
 
 /// The times depend on the machine more than their ratio does, so they stand only on the page.
 fn for_readme(rows: &[Measured]) -> String {
-    let mut table = Table::new(2, &["what", "peer", "Tollgate's time"]);
-    for Measured { row, ratio, .. } in rows.iter().filter(|measured| measured.row.is_in_readme) {
-        let time = format!("{:.1} × the peer's", ratio.of_best);
-        table.row(vec![row.name.to_owned(), row.peer.to_owned(), time]);
+    let mut table = Table::new(3, &["what", "size", "peer", "Tollgate's time"]);
+    for Measured { row, ratio, .. } in rows {
+        if let Some(size) = row.size_in_readme {
+            let time = format!("{:.1} × the peer's", ratio.of_best);
+            table.row(vec![row.name.to_owned(), size.to_owned(), row.peer.to_owned(), time]);
+        }
     }
     table.markdown()
 }
@@ -146,4 +148,19 @@ pub fn write() -> Result<(), String> {
     );
     output::write(&crate::target_dir().join("bench/report.md"), &report)?;
     output::print(report)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_readme_says_for_which_size_a_ratio_holds() {
+        let measured = |&row| Measured { row, ours: 3.0, peers: 2.0, ratio: Ratio::of(&[3.0], &[2.0]) };
+        let table = for_readme(&ON_PAGE.iter().map(measured).collect::<Vec<_>>());
+        let table = table.split_whitespace().collect::<Vec<_>>().join(" ");
+        let row = "| Filter: look up a key | a million keys | fastbloom in a ring | 1.5 × the peer's |";
+        assert!(table.contains(row), "{table}");
+        assert!(!table.contains("memory"), "only the chosen rows are in {table}");
+    }
 }

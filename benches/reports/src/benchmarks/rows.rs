@@ -19,13 +19,14 @@ pub struct Row {
     pub peer: &'static str,
     pub peers: Source,
     pub target: Option<Target>,
-    pub is_in_readme: bool,
+    /// The size for which the ratio holds, if README.md shows the row.
+    pub size_in_readme: Option<&'static str>,
 }
 
 impl Row {
     /// Nanoseconds, without a target.
     const fn new(name: &'static str, ours: Source, peer: &'static str, peers: Source) -> Self {
-        Self { name, unit: "ns", ours, peer, peers, target: None, is_in_readme: false }
+        Self { name, unit: "ns", ours, peer, peers, target: None, size_in_readme: None }
     }
 
     const fn at_most(self, ratio: f64) -> Self {
@@ -36,8 +37,8 @@ impl Row {
         Self { target: Some(Target::Figure(figure)), ..self }
     }
 
-    const fn in_readme(self) -> Self {
-        Self { is_in_readme: true, ..self }
+    const fn in_readme(self, size: &'static str) -> Self {
+        Self { size_in_readme: Some(size), ..self }
     }
 
     const fn in_unit(self, unit: &'static str) -> Self {
@@ -92,31 +93,31 @@ const SENSOR_TIME: Source = Jmh("RateRecord.kafkaSensor", None);
 /// the targets of the limiter's calls.
 #[rustfmt::skip]
 pub const ON_PAGE: &[Row] = &[
-    Row::new("Filter: look up a key", simple("million/present/tollgate"), RING, simple("million/present/fastbloom")).at_most(0.8).in_readme(),
+    Row::new("Filter: look up a key", simple("million/present/tollgate"), RING, simple("million/present/fastbloom")).at_most(0.8).in_readme("a million keys"),
+    Row::new("Filter: look up a recent key", simple("million/recent/tollgate"), RING, simple("million/recent/fastbloom")).at_most(1.1),
     Row::new("Filter: look up 256 keys at once", simple("million/present_many/tollgate"), RING, simple("million/present_many/fastbloom")).at_most(0.5),
     Row::new("Filter: insert a key again", simple("million/known/tollgate"), RING, simple("million/known/fastbloom")),
-    Row::new("Filter: insert a new key", simple("million/new/tollgate"), RING, simple("million/new/fastbloom")).at_most(0.85),
+    Row::new("Filter: insert, 50 % repeats", simple("million/repeats_50/tollgate"), RING, simple("million/repeats_50/fastbloom")),
+    Row::new("Filter for 10,000 keys: insert, 50 % repeats", simple("small/repeats_50/tollgate"), RING, simple("small/repeats_50/fastbloom")).at_most(1.0),
+    Row::new("Filter for 30 million keys: insert, 50 % repeats", simple("large/repeats_50/tollgate"), RING, simple("large/repeats_50/fastbloom")),
+    Row::new("Filter: insert 256 keys at once, 50 % repeats", simple("million/repeats_50_many/tollgate"), RING, simple("million/repeats_50_many/fastbloom")),
+    Row::new("Filter: insert 256 keys at once, 90 % repeats", simple("million/repeats_90_many/tollgate"), RING, simple("million/repeats_90_many/fastbloom")),
+    Row::new("Filter: insert UUID strings, Zipf", simple("strings/zipf/tollgate"), RING, simple("strings/zipf/fastbloom")),
     Row::new("Filter: insert a new key", simple("million/new/tollgate"), SBBF_RING, simple("million/new/sbbf")),
-    Row::new("Filter: insert a new key, on two threads", BothThreads("simple", "filter_new/tollgate_two"), RING, BothThreads("simple", "filter_new/peer_two")).at_most(1.0).in_readme(),
-    Row::new("Filter: insert a new key, on two threads", BothThreads("simple", "filter_new/tollgate_two"), "the same on one thread", simple("filter_new/tollgate")).at_most(1.15 / 2.0),
-    Row::new("Filter: insert a new string", simple("probabilistic/new/tollgate"), "probabilistic-rs", simple("probabilistic/new/peer")),
+    Row::new("Filter: insert a new key, on two threads", BothThreads("simple", "filter_new/tollgate_two"), RING, BothThreads("simple", "filter_new/peer_two")).at_most(1.0).in_readme("750,000 keys"),
     Row::new("Filter: memory for a key", simple("bits/expected/tollgate"), RING, simple("bits/expected/fastbloom")).in_unit("bits").figure_at_most(30.0),
     Row::new("Filter in Java: insert a new key", Jmh("FilterNew.tollgate", None), "commons-collections", Jmh("FilterNew.commons", None)).at_most(1.1),
 
-    Row::new("Limiter: allow an active key, small tenants", simple("tenants/small/alone/known/tollgate"), DASHMAP, simple("tenants/small/alone/known/dashmap")),
-    Row::new("Limiter: allow an active key", simple("tenants/large/alone/known/tollgate"), DASHMAP, simple("tenants/large/alone/known/dashmap")),
     Row::new("Limiter: allow a new key", simple("tenants/large/alone/new/tollgate"), DASHMAP, simple("tenants/large/alone/new/dashmap")),
-    Row::new("Limiter: refuse a key", simple("tenants/large/alone/refused/tollgate"), DASHMAP, simple("tenants/large/alone/refused/dashmap")).in_readme(),
+    Row::new("Limiter: refuse a key", simple("tenants/large/alone/refused/tollgate"), DASHMAP, simple("tenants/large/alone/refused/dashmap")).in_readme("1,000 tenants of 1,000 keys"),
     Row::new("Limiter: allow an active key, small tenants", simple("tenants/small/alone/known/tollgate"), MAPS, simple("tenants/small/alone/known/maps")),
     Row::new("Limiter: allow an active key", simple("tenants/large/alone/known/tollgate"), MAPS, simple("tenants/large/alone/known/maps")),
     Row::new("Limiter: allow a new key", simple("tenants/large/alone/new/tollgate"), MAPS, simple("tenants/large/alone/new/maps")),
     Row::new("Limiter: refuse a key", simple("tenants/large/alone/refused/tollgate"), MAPS, simple("tenants/large/alone/refused/maps")),
     Row::new("Limiter: memory for a small tenant", simple("tenants/small/alone/bytes/resident"), MAPS, simple("tenants/small/alone/bytes/maps")).in_unit("bytes"),
     Row::new("Limiter: memory for a tenant", simple("tenants/large/alone/bytes/resident"), MAPS, simple("tenants/large/alone/bytes/maps")).in_unit("bytes"),
-    Row::new("Limiter: allow an active key", simple("tenants/large/alone/known/tollgate"), MOKA, simple("tenants/large/alone/known/moka")),
-    Row::new("Limiter: memory for a key", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
     Row::new("Limiter in Java: check a key", Jmh("LimiterCheck.tollgate", None), "Bucket4j with Caffeine", Jmh("LimiterCheck.bucket4j", None)).at_most(1.1),
-    Row::new("Limiter in Java: log out and in, on 200 threads", JmhCpu("LimiterLogins.tollgate"), "Caffeine", JmhCpu("LimiterLogins.caffeine")).at_most(1.5),
+    Row::new("Limiter in Java: tenants come and go, 200 threads", JmhCpu("LimiterLogins.tollgate"), "Caffeine", JmhCpu("LimiterLogins.caffeine")).at_most(1.5),
 
     Row::new("Engine: track a known key", track("known_250000/single"), FASTBLOOM, track("known_250000/fastbloom")).at_most(1.2),
     Row::new("Engine: track 256 known keys at once", track("known_250000/many"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.45),
@@ -128,9 +129,10 @@ pub const ON_PAGE: &[Row] = &[
 
 /// These are only in the report.
 ///
-/// *Present* and *absent* measure a filter's `contains`, and *known* and *new* its `insert`. *Many*
-/// is a batch of 256 keys, *pinned* is `pin` with as many, and *single* is `track`. "4 x 250,000"
-/// means four full layers of 250,000 keys each, which is also the size where a row names none.
+/// *Present*, *recent* and *absent* measure a filter's `contains`. *Known*, *new*, *repeats* and
+/// *Zipf* measure its `insert`. *Many* is a batch of 256 keys, *pinned* is `pin` with as many, and
+/// *single* is `track`. "4 x 250,000" means four full layers of 250,000 keys each, which is also
+/// the size where a row names none.
 #[rustfmt::skip]
 pub const OTHERS: &[Row] = &[
     Row::new("LayeredBloomFilter, present, 10^6 keys", simple("million/present/tollgate"), SBBF_RING, simple("million/present/sbbf")).at_most(1.3),
@@ -142,11 +144,13 @@ pub const OTHERS: &[Row] = &[
     Row::new("LayeredBloomFilter, known, 10^6 keys", simple("million/known/tollgate"), SBBF_RING, simple("million/known/sbbf")),
     Row::new("LayeredBloomFilter, known, many, 10^6 keys", simple("million/known_many/tollgate"), RING, simple("million/known_many/fastbloom")).at_most(0.5),
     Row::new("LayeredBloomFilter, known, many, 10^6 keys", simple("million/known_many/tollgate"), SBBF_RING, simple("million/known_many/sbbf")),
+    Row::new("LayeredBloomFilter, new, 10^6 keys", simple("million/new/tollgate"), RING, simple("million/new/fastbloom")).at_most(0.85),
     Row::new("LayeredBloomFilter, new, many, 10^6 keys", simple("million/new_many/tollgate"), RING, simple("million/new_many/fastbloom")).at_most(0.55),
     Row::new("LayeredBloomFilter, new, many, 10^6 keys", simple("million/new_many/tollgate"), SBBF_RING, simple("million/new_many/sbbf")),
 
     Row::new("LayeredBloomFilter, present, 10^6 strings", simple("strings/present/tollgate"), RING, simple("strings/present/fastbloom")).at_most(0.8),
     Row::new("LayeredBloomFilter, present, 10^6 strings", simple("strings/present/tollgate"), SBBF_RING, simple("strings/present/sbbf")).at_most(1.3),
+    Row::new("LayeredBloomFilter, recent, 10^6 strings", simple("strings/recent/tollgate"), RING, simple("strings/recent/fastbloom")),
     Row::new("LayeredBloomFilter, present, many, 10^6 strings", simple("strings/present_many/tollgate"), RING, simple("strings/present_many/fastbloom")).at_most(0.5),
     Row::new("LayeredBloomFilter, absent, 10^6 strings", simple("strings/absent/tollgate"), RING, simple("strings/absent/fastbloom")).at_most(0.8),
     Row::new("LayeredBloomFilter, absent, 10^6 strings", simple("strings/absent/tollgate"), SBBF_RING, simple("strings/absent/sbbf")).at_most(1.3),
@@ -154,24 +158,42 @@ pub const OTHERS: &[Row] = &[
     Row::new("LayeredBloomFilter, known, 10^6 strings", simple("strings/known/tollgate"), RING, simple("strings/known/fastbloom")),
     Row::new("LayeredBloomFilter, known, many, 10^6 strings", simple("strings/known_many/tollgate"), RING, simple("strings/known_many/fastbloom")).at_most(0.5),
     Row::new("LayeredBloomFilter, new, 10^6 strings", simple("strings/new/tollgate"), RING, simple("strings/new/fastbloom")),
+    Row::new("LayeredBloomFilter, new, 10^6 strings", simple("probabilistic/new/tollgate"), "probabilistic-rs", simple("probabilistic/new/peer")),
     Row::new("LayeredBloomFilter, new, many, 10^6 strings", simple("strings/new_many/tollgate"), RING, simple("strings/new_many/fastbloom")).at_most(0.5),
 
     Row::new("LayeredBloomFilter, present, 10^4 keys", simple("small/present/tollgate"), RING, simple("small/present/fastbloom")),
     Row::new("LayeredBloomFilter, present, 10^4 keys", simple("small/present/tollgate"), SBBF_RING, simple("small/present/sbbf")),
+    Row::new("LayeredBloomFilter, recent, 10^4 keys", simple("small/recent/tollgate"), RING, simple("small/recent/fastbloom")),
     Row::new("LayeredBloomFilter, absent, 10^4 keys", simple("small/absent/tollgate"), RING, simple("small/absent/fastbloom")),
     Row::new("LayeredBloomFilter, absent, 10^4 keys", simple("small/absent/tollgate"), SBBF_RING, simple("small/absent/sbbf")),
     Row::new("LayeredBloomFilter, new, 10^4 keys", simple("small/new/tollgate"), RING, simple("small/new/fastbloom")).at_most(1.1),
 
-    Row::new("LayeredBloomFilter, present, 10^7 keys", simple("large/present/tollgate"), RING, simple("large/present/fastbloom")).at_most(0.8),
-    Row::new("LayeredBloomFilter, present, 10^7 keys", simple("large/present/tollgate"), SBBF_RING, simple("large/present/sbbf")).at_most(1.3),
-    Row::new("LayeredBloomFilter, present, many, 10^7 keys", simple("large/present_many/tollgate"), RING, simple("large/present_many/fastbloom")).at_most(0.5),
-    Row::new("LayeredBloomFilter, absent, 10^7 keys", simple("large/absent/tollgate"), RING, simple("large/absent/fastbloom")).at_most(0.8),
-    Row::new("LayeredBloomFilter, absent, 10^7 keys", simple("large/absent/tollgate"), SBBF_RING, simple("large/absent/sbbf")).at_most(1.3),
-    Row::new("LayeredBloomFilter, absent, many, 10^7 keys", simple("large/absent_many/tollgate"), RING, simple("large/absent_many/fastbloom")).at_most(0.5),
-    Row::new("LayeredBloomFilter, known, 10^7 keys", simple("large/known/tollgate"), RING, simple("large/known/fastbloom")),
-    Row::new("LayeredBloomFilter, known, many, 10^7 keys", simple("large/known_many/tollgate"), RING, simple("large/known_many/fastbloom")).at_most(0.5),
-    Row::new("LayeredBloomFilter, new, 10^7 keys", simple("large/new/tollgate"), RING, simple("large/new/fastbloom")),
-    Row::new("LayeredBloomFilter, new, many, 10^7 keys", simple("large/new_many/tollgate"), RING, simple("large/new_many/fastbloom")).at_most(0.5),
+    Row::new("LayeredBloomFilter, present, 3 x 10^7 keys", simple("large/present/tollgate"), RING, simple("large/present/fastbloom")).at_most(0.8),
+    Row::new("LayeredBloomFilter, present, 3 x 10^7 keys", simple("large/present/tollgate"), SBBF_RING, simple("large/present/sbbf")).at_most(1.3),
+    Row::new("LayeredBloomFilter, recent, 3 x 10^7 keys", simple("large/recent/tollgate"), RING, simple("large/recent/fastbloom")),
+    Row::new("LayeredBloomFilter, present, many, 3 x 10^7 keys", simple("large/present_many/tollgate"), RING, simple("large/present_many/fastbloom")).at_most(0.5),
+    Row::new("LayeredBloomFilter, absent, 3 x 10^7 keys", simple("large/absent/tollgate"), RING, simple("large/absent/fastbloom")).at_most(0.8),
+    Row::new("LayeredBloomFilter, absent, 3 x 10^7 keys", simple("large/absent/tollgate"), SBBF_RING, simple("large/absent/sbbf")).at_most(1.3),
+    Row::new("LayeredBloomFilter, absent, many, 3 x 10^7 keys", simple("large/absent_many/tollgate"), RING, simple("large/absent_many/fastbloom")).at_most(0.5),
+    Row::new("LayeredBloomFilter, known, 3 x 10^7 keys", simple("large/known/tollgate"), RING, simple("large/known/fastbloom")),
+    Row::new("LayeredBloomFilter, known, many, 3 x 10^7 keys", simple("large/known_many/tollgate"), RING, simple("large/known_many/fastbloom")).at_most(0.5),
+    Row::new("LayeredBloomFilter, new, 3 x 10^7 keys", simple("large/new/tollgate"), RING, simple("large/new/fastbloom")),
+    Row::new("LayeredBloomFilter, new, many, 3 x 10^7 keys", simple("large/new_many/tollgate"), RING, simple("large/new_many/fastbloom")).at_most(0.5),
+
+    Row::new("LayeredBloomFilter, 90 % repeats, 10^4 keys", simple("small/repeats_90/tollgate"), RING, simple("small/repeats_90/fastbloom")).at_most(1.0),
+    Row::new("LayeredBloomFilter, 50 % repeats, many, 10^4 keys", simple("small/repeats_50_many/tollgate"), RING, simple("small/repeats_50_many/fastbloom")),
+    Row::new("LayeredBloomFilter, 90 % repeats, many, 10^4 keys", simple("small/repeats_90_many/tollgate"), RING, simple("small/repeats_90_many/fastbloom")),
+    Row::new("LayeredBloomFilter, 50 % repeats, 10^6 keys", simple("million/repeats_50/tollgate"), SBBF_RING, simple("million/repeats_50/sbbf")),
+    Row::new("LayeredBloomFilter, 90 % repeats, 10^6 keys", simple("million/repeats_90/tollgate"), RING, simple("million/repeats_90/fastbloom")),
+    Row::new("LayeredBloomFilter, 90 % repeats, 10^6 keys", simple("million/repeats_90/tollgate"), SBBF_RING, simple("million/repeats_90/sbbf")),
+    Row::new("LayeredBloomFilter, 50 % repeats, many, 10^6 keys", simple("million/repeats_50_many/tollgate"), SBBF_RING, simple("million/repeats_50_many/sbbf")),
+    Row::new("LayeredBloomFilter, 90 % repeats, many, 10^6 keys", simple("million/repeats_90_many/tollgate"), SBBF_RING, simple("million/repeats_90_many/sbbf")),
+    Row::new("LayeredBloomFilter, 90 % repeats, 3 x 10^7 keys", simple("large/repeats_90/tollgate"), RING, simple("large/repeats_90/fastbloom")),
+    Row::new("LayeredBloomFilter, 50 % repeats, many, 3 x 10^7 keys", simple("large/repeats_50_many/tollgate"), RING, simple("large/repeats_50_many/fastbloom")),
+    Row::new("LayeredBloomFilter, 90 % repeats, many, 3 x 10^7 keys", simple("large/repeats_90_many/tollgate"), RING, simple("large/repeats_90_many/fastbloom")),
+    Row::new("LayeredBloomFilter, Zipf, 10^6 strings", simple("strings/zipf/tollgate"), SBBF_RING, simple("strings/zipf/sbbf")),
+    Row::new("LayeredBloomFilter, Zipf, many, 10^6 strings", simple("strings/zipf_many/tollgate"), RING, simple("strings/zipf_many/fastbloom")),
+    Row::new("LayeredBloomFilter, Zipf, many, 10^6 strings", simple("strings/zipf_many/tollgate"), SBBF_RING, simple("strings/zipf_many/sbbf")),
 
     Row::new("the same with 5 % more keys than expected", simple("bits/more/tollgate"), RING, simple("bits/more/fastbloom")).in_unit("bits").figure_at_most(33.0),
     Row::new("the slowest insert, at 300 million expected keys", simple("slowest/300_million"), "the same at one million", simple("slowest/million")).in_unit("us").at_most(5.0),
@@ -180,6 +202,7 @@ pub const OTHERS: &[Row] = &[
     Row::new("LayeredBloomFilter, absent", simple("filter_absent/tollgate"), RING, simple("filter_absent/peer")).at_most(1.0),
     Row::new("LayeredBloomFilter, absent, two threads", simple("filter_absent/tollgate_two"), RING, simple("filter_absent/peer_two")).at_most(1.0),
     Row::new("LayeredBloomFilter, new", simple("filter_new/tollgate"), RING, simple("filter_new/peer")).at_most(1.0),
+    Row::new("LayeredBloomFilter, new, two threads", BothThreads("simple", "filter_new/tollgate_two"), "the same on one thread", simple("filter_new/tollgate")).at_most(1.15 / 2.0),
     Row::new("LayeredBloomFilter in Java, known", Jmh("FilterInsert.tollgate", None), "commons-collections", Jmh("FilterInsert.commons", None)).at_most(1.1),
     Row::new("LayeredBloomFilter in Java, known, two threads", Jmh("FilterInsert.tollgateTwoThreads", None), "commons-collections", Jmh("FilterInsert.commonsTwoThreads", None)).at_most(1.1),
     Row::new("LayeredBloomFilter in Java, known, many", Jmh("FilterInsert.tollgateMany", None), "commons-collections", Jmh("FilterInsert.commonsMany", None)).at_most(0.3),
@@ -190,6 +213,7 @@ pub const OTHERS: &[Row] = &[
     Row::new("KeyLimiter, a tenant's first 64 keys, 200 threads sleep", simple("tenants/large/sleepers/first/tollgate"), MOKA, simple("tenants/large/sleepers/first/moka")),
     Row::new("KeyLimiter, first use in a period", simple("tenants/large/alone/renewed/tollgate"), MOKA, simple("tenants/large/alone/renewed/moka")),
     Row::new("KeyLimiter, first use in a period, 200 threads sleep", simple("tenants/large/sleepers/renewed/tollgate"), MOKA, simple("tenants/large/sleepers/renewed/moka")),
+    Row::new("KeyLimiter, known, 1,000 keys", simple("tenants/large/alone/known/tollgate"), MOKA, simple("tenants/large/alone/known/moka")),
     Row::new("KeyLimiter, new, small tenants", simple("tenants/small/alone/first/tollgate"), MAPS, simple("tenants/small/alone/first/maps")),
     Row::new("KeyLimiter, refused, small tenants", simple("tenants/small/alone/refused/tollgate"), MAPS, simple("tenants/small/alone/refused/maps")),
     Row::new("KeyLimiter, first use in a period", simple("tenants/large/alone/renewed/tollgate"), MAPS, simple("tenants/large/alone/renewed/maps")),
@@ -242,6 +266,7 @@ pub const OTHERS: &[Row] = &[
     Row::new("the slowest of a million logins, at ten million keys", Ours("slowest", "ten_million"), "the same at one million", Ours("slowest", "one_million")).in_unit("us"),
 
     Row::new("memory for a live key", track("bytes_250000/tollgate"), FASTBLOOM, track("bytes_250000/fastbloom")).in_unit("bytes"),
+    Row::new("memory for a key under a key limit", track("bytes_key_limit/tollgate"), PAPAYA, track("bytes_key_limit/papaya")).in_unit("bytes").at_most(0.5),
 
     Row::new("windowed rate, grid, one event", rate("windowed_record/grid"), SENSOR, SENSOR_TIME).at_most(0.2),
     Row::new("windowed rate, overlap, one event", rate("windowed_record/overlap"), SENSOR, SENSOR_TIME).at_most(0.2),

@@ -50,7 +50,7 @@ fn row((name, result, targets): Line, case: usize) -> Option<Row> {
         peer: DASHMAP,
         peers: Source::Ours("simple", format!("{comparison}/{phase}/dashmap").leak()),
         target: Some(target),
-        is_in_readme: false,
+        size_in_readme: None,
     })
 }
 
