@@ -47,7 +47,7 @@ struct SavedPrincipal<'a> {
 struct Progress<'a> {
     /// The group that the current pass restores.
     group: Group,
-    /// Whether a pass has skipped a principal of the other group, so that a second pass is needed.
+    /// Whether the first pass has skipped an expired principal, so that a second pass is needed.
     has_skipped: bool,
     /// The names that have been read so far, to detect duplicates.
     names: HashSet<&'a str>,
@@ -128,9 +128,8 @@ impl Engine {
     }
 
     /// Restores all principals into this new engine. Returns `None` if the snapshot is invalid.
-    ///
-    /// This is not inlined, so that its stack frame and that of [`Engine::new`] are not needed at
-    /// once. tollgate.h promises that 16 kB of stack are enough.
+    // Not inlined, so that this stack frame and that of `Engine::new` are not needed at once.
+    // tollgate.h promises that 16 kB of stack are enough.
     #[inline(never)]
     fn read_principals(&mut self, reader: &mut Reader<'_>, head: Head) -> Option<Restored> {
         let window = self.window(self.time.latest_ms());
@@ -221,9 +220,8 @@ impl Engine {
         Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?))
     }
 
-    /// Reads one saved principal, and gives it a slot. Returns `None` if the snapshot is invalid.
-    /// Returns `Some(None)` if the principal is not in `progress.group`, gets no slot or memory, or
-    /// repeats a name.
+    /// Reads one saved principal, and gives it a slot. Returns `None` if the snapshot is invalid,
+    /// and `Some(None)` if this pass does not restore the principal.
     fn read_principal<'a>(
         &self,
         reader: &mut Reader<'a>,
@@ -251,7 +249,7 @@ impl Engine {
             return Some(None);
         }
         let Progress { names, restored, .. } = progress;
-        // A name that comes twice is left out.
+        // A principal is left out if it repeats a name, or gets no slot or memory.
         let empty = if is_overflow {
             self.copy_of(PrincipalId::OVERFLOW)
         } else if names.insert(name) {

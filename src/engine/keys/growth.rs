@@ -3,8 +3,7 @@
 //!
 //! The window is divided into *periods*. Each period gets a first layer, and further ones if that
 //! fills up. A layer's *capacity* is the number of keys that it is sized for, and its [`Shape`]
-//! holds that capacity and its size. The *largest layer* is the normal cap on that size: an eighth
-//! of the memory limit.
+//! holds that capacity and its size. The *largest layer* takes an eighth of the memory limit.
 //!
 //! The engine is not told how many keys will come. So a principal starts with the capacity that its
 //! quota allows in one period, and later periods double that capacity as often as needed. This file
@@ -15,11 +14,10 @@ use crate::ring::growth::{first_shape, flood_bytes, with_margin, Demand, FullPer
 use crate::ring::shape::{Shape, Sizing, BLOCK_BYTES};
 use crate::ring::Window;
 
-/// The limit on a principal's starting capacity, as a divisor: 1/8 of the largest layer's capacity.
+/// A principal's starting capacity is at most the largest layer's capacity divided by this number.
 const START_DIVISOR: u64 = 8;
-/// Caps a layer that is sized from a caller's estimate of future keys, at 1/1024 of the memory
-/// limit (64 KiB by default). The cap is low, because the estimate may be far too high for many
-/// principals at once.
+/// A caller's estimate of future keys gets a layer of at most the memory limit divided by this
+/// number. That is 64 KiB by default.
 const EXPECTED_LAYER_DIVISOR: u64 = 1024;
 
 /// The rules that size the layers of all principals of one engine.
@@ -38,8 +36,8 @@ impl SharedGrowth {
         Self { sizing: Sizing::new(rate, periods, limit / LARGEST_LAYER_DIVISOR), periods, limit }
     }
 
-    /// Returns the start time of the period that needs a new layer, and that layer's shape. A new
-    /// period starts now. Returns `None` if the current period's layer still has free capacity.
+    /// Plans a principal's next layer: returns the start time of its period, and its shape. Returns
+    /// `None` if the current layer still has free capacity.
     ///
     /// `per_hour` is the principal's quota, and `used` is the bytes that the whole engine has
     /// reserved.
@@ -55,6 +53,7 @@ impl SharedGrowth {
         }
         let sizing = if per_hour.is_some() { &self.sizing.under_quota() } else { &self.sizing };
         let Some(period) = FullPeriod::of(&keys.ring, window) else {
+            // The current period has no layer yet, so a new period starts now.
             let min_keys = per_hour.map_or(1, |per_hour| self.start_capacity(per_hour, window.window_ms));
             return Some((window.now_ms, self.first_layer(sizing, keys, min_keys, used, window)));
         };
@@ -66,16 +65,19 @@ impl SharedGrowth {
     /// Returns the shape of a principal's very first layer, from the caller's estimate of
     /// `keys_per_window` keys in each window.
     pub(crate) fn expected_layer(&self, keys: &Keys, keys_per_window: u64, window: Window) -> Shape {
+        // The cap is low, because the estimate may be far too high for many principals at once.
         let max_keys = self.sizing.capacity_of(self.limit / EXPECTED_LAYER_DIVISOR, 0).max(1);
         let min_keys = keys_per_window.div_ceil(self.periods.into()).clamp(1, max_keys);
         self.first_layer(&self.sizing, keys, min_keys, 0, window)
     }
 
-    /// Returns the shape of a period's first layer. Its capacity is normally `min_keys`, doubled
-    /// until it holds as many keys as the busiest live period.
+    /// Returns the shape of a period's first layer. The capacity starts at `min_keys`, and doubles
+    /// until it fits the traffic of the earlier periods.
     fn first_layer(&self, sizing: &Sizing, keys: &Keys, min_keys: u64, used: u64, window: Window) -> Shape {
         let period_bytes = self.limit / (u64::from(self.periods) + 1);
         let shape_for = |needed: u64| {
+            // A layer that would reach the size of the largest layer is instead sized for just the
+            // needed keys and a margin. It may then take up to `period_bytes`.
             first_shape(
                 sizing,
                 doubled_capacity(min_keys, needed),
@@ -104,14 +106,13 @@ impl SharedGrowth {
         shape_for(needed)
     }
 
-    /// Returns the capacity with which a principal under a quota starts: the keys that the quota
-    /// allows in one period, at least 1, and at most an eighth of the largest layer.
-    ///
-    /// The maximum exists because a quota may be far above the real use, such as a billion to mean
-    /// "no limit". A layer of that size would evict the keys of other principals. A principal that
-    /// does use its quota gets larger layers later.
+    /// Returns the starting capacity for a quota of `per_hour`: the keys that it allows in one
+    /// period, up to a maximum.
     fn start_capacity(&self, per_hour: f64, window_ms: u64) -> u64 {
         let hours = window_ms as f64 / 3_600_000.0;
+        // A quota may be far above the real use, such as a billion to mean "no limit". A layer of
+        // that size would evict the keys of other principals. A principal that does use its quota
+        // gets larger layers later.
         let max_keys = self.sizing.capacity_of(self.sizing.max_blocks * BLOCK_BYTES, 0) / START_DIVISOR;
         ((per_hour * hours / f64::from(self.periods)).ceil() as u64).clamp(1, max_keys.max(1))
     }

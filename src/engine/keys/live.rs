@@ -11,8 +11,8 @@ use crate::ring::{Cohort, Window};
 use crate::stats::Stats;
 
 impl Keys {
-    /// Calls `visit` with each cohort that is live and not empty. A layer is one cohort, the table
-    /// has one for each recording time, and the exact set has one for each key.
+    /// Calls `visit` with each live cohort that is not empty. A cohort is a layer, one period of
+    /// the table, or one key of the exact set.
     #[inline(always)]
     fn for_each_cohort(&self, window: Window, mut visit: impl FnMut(Cohort)) {
         let mut visit = |recorded_ms, count| {

@@ -10,9 +10,9 @@ use super::{Exact, Keys};
 use crate::ring::{Layer, Window};
 
 impl Keys {
-    /// Makes `table` the principal's table, and keeps the exact set only if it has a live key. If
-    /// this replaces another table, that table must have no live key.
+    /// Gives the principal a new table. Any old table is dropped, so it must have no live key.
     pub(crate) fn set_table(&mut self, table: Table, window: Window) {
+        // The exact set stays beside the table only if it has a live key.
         let set = self.set().filter(|set| set.has_live_key(window)).cloned();
         self.exact = Exact::Table(table, set.map(Box::new));
     }
@@ -38,12 +38,10 @@ impl Keys {
             || set.as_ref().is_some_and(|set| !set.has_live_key(window))
     }
 
-    /// Drops what has expired:
-    ///
-    /// - Layers, and keys of the exact set, that are neither live nor recently expired.
-    /// - A table, once the last period in which it was created or recorded a key has expired.
-    /// - An exact set that is kept beside a table and has no live key.
+    /// Drops the expired layers, the expired keys of the exact set, and an expired table.
     pub(crate) fn drop_expired(&mut self, window: Window) {
+        // Recently expired layers stay, and so do the recently expired keys of a lone exact set. An
+        // exact set beside a table is dropped as soon as it has no live key.
         self.ring.keep_newest(self.ring.len() - self.ring.expired(window), window);
         match &mut self.exact {
             Exact::Set(set) => set.drop_expired(window),

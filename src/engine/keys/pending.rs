@@ -11,8 +11,8 @@ use crate::ring::{KeyHash, Layer, Place, GROUP};
 
 pub(super) struct Pending {
     pub(super) places: Vec<Place>,
-    /// A bitmap of the blocks in `places`, by block number modulo 1,024. It lets most lookups skip
-    /// the scan of `places`.
+    /// A bitmap that marks the blocks with a pending key, so that most lookups need not scan
+    /// `places`. Block `n` has bit `n % 1024`.
     blocks: [u64; 16],
 }
 
@@ -35,8 +35,8 @@ impl Pending {
         self.places.push(place);
     }
 
-    /// Whether a key's block holds a pending key, and `layer` will contain the key once the pending
-    /// bits are set. After `false`, the caller must still search the layer itself.
+    /// Whether `layer` will contain a key once the pending bits are set. This may miss a key that
+    /// is in the layer already, so after `false` the caller must search the layer.
     #[inline]
     pub(super) fn will_contain(&self, layer: &Layer, hash: KeyHash) -> bool {
         let place = layer.place_of(hash);

@@ -27,32 +27,32 @@ pub(crate) enum Overfill {
     None,
     /// The layer may take up to twice its capacity, while another thread builds the next layer.
     Double,
-    /// The layer may take any number of keys. A call uses this after it has tried once to add a
-    /// layer, so that it need not try again. An overfull layer has more false positives, which let
-    /// traffic pass. A table is never overfilled.
+    /// The layer may take any number of keys. A call uses this after one try to add a layer, so
+    /// that it need not try again.
+    // This is safe: an overfull layer only has more false positives, which let traffic pass. A
+    // table is never overfilled.
     Any,
 }
 
 impl Keys {
-    /// Plans the write that records a key in the table: the position and the new bits. Returns
-    /// `None` if there is no table, or if the table cannot take the write until it is enlarged or
-    /// cleaned up (table/rebuild.rs).
+    /// Returns the write that would record a key in the table. Returns `None` if there is no table,
+    /// or if the table must first make space for the write.
     #[inline(always)]
     pub(crate) fn word_to_record(&self, lookup: &Lookup, window: Window) -> Option<Word> {
         self.table()?.word_to_record(lookup.key.hash, lookup.in_table, window)
     }
 
-    /// Whether the principal has a table with fewer than 64 live keys, and no live layer. If the
-    /// key limit has been removed, such a table stands in for the exact set.
+    /// Whether the principal has a table with fewer than 64 live keys, and no live layer. Such a
+    /// table takes new keys even after the key limit is removed.
     #[inline(always)]
     pub(crate) fn has_small_table(&self, window: Window) -> bool {
         self.table().is_some_and(|table| table.live_count(window) < EXACT_SET_CAPACITY as u64)
             && self.ring.live(window).is_empty()
     }
 
-    /// Whether the principal has no table, and its exact set can record `key`. The caller checks
-    /// that no layer is live.
+    /// Whether the principal has no table, and its exact set can record `key`.
     pub(crate) fn fits_in_set(&self, key: u64, window: Window) -> bool {
+        // A live layer takes new keys instead of the set. The caller checks that there is none.
         matches!(&self.exact, Exact::Set(set) if set.can_record(key, window))
     }
 

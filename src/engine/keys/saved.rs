@@ -3,14 +3,14 @@
 //! The keys are stored in an *exact set* of up to 64, in Bloom filter *layers*, and in a hash
 //! *table*. They expire by *period*, which is a fraction of the window, and are *live* until then.
 //!
-//! A restore divides the saved keys into a list of *parts*, and drops the end of the list if memory
-//! is short. The list has:
+//! A restore always keeps the exact set. It also keeps a *prepaid* table: one that fits into the
+//! memory that its principal reserves at creation.
+//!
+//! The other keys need more memory. A restore divides them into a list of *parts*, and drops the
+//! end of the list if memory is short. The list has:
 //!
 //! 1. The table's *slices*, the newest first. A slice is 1/32 of the keys of one period.
 //! 2. The layers, the newest first.
-//!
-//! The exact set and a *prepaid* table are always restored, and are not in the list. A table is
-//! prepaid if it fits into the memory that its principal reserves at creation.
 
 use super::exact_set::ExactSet;
 use super::table::{SavedTable, Table, SLICES_PER_PERIOD};
@@ -25,9 +25,9 @@ pub(crate) struct SavedKeys<'a> {
     /// The saved layers, the newest first.
     layers: Vec<SavedLayer<'a>>,
     pub(crate) table: SavedTable<'a>,
-    /// The bytes that each part needs. A layer stops being a part one period after it has expired.
+    /// The bytes that each part needs.
     part_bytes: Vec<u64>,
-    /// The number of parts that are slices of the table. All of those are live.
+    /// The number of slices at the start of the list of parts. Only live periods have slices.
     live_slices: usize,
     /// The number of live parts. Any further parts are layers that expired less than a period ago.
     live_parts: usize,
@@ -48,9 +48,8 @@ impl Keys {
 }
 
 impl<'a> SavedKeys<'a> {
-    /// Reads a principal's keys, or returns `None` if the bytes are invalid. Snapshots before
-    /// version 7 do not say how many keys are prepaid, so `prepaid_keys_for` derives that from the
-    /// number of saved keys.
+    /// Reads a principal's keys, or returns `None` if the bytes are invalid. For an old snapshot,
+    /// `prepaid_keys_for` chooses how many keys the principal reserves memory for.
     pub(crate) fn read(
         reader: &mut Reader<'a>,
         head: Head,
@@ -74,6 +73,8 @@ impl<'a> SavedKeys<'a> {
                 set.record(key, window.at(recorded_ms));
             }
         }
+        // Before version 7, a snapshot does not say for how many keys the principal had reserved
+        // memory. So derive that from the number of saved keys.
         if reader.version < 7 {
             // An exact set always takes the memory of 64 keys, so ask for the maximum.
             let keys = if set.has_live_key(window) { u64::MAX } else { table.single_page_keys() };
@@ -81,6 +82,7 @@ impl<'a> SavedKeys<'a> {
         }
         let mut part_bytes = if table.is_prepaid() { Vec::new() } else { table.slice_bytes(window) };
         let live_slices = part_bytes.len();
+        // A layer that expired at least a period ago is not restored, so it gets no part.
         let retained = layers.iter().take_while(|layer| window.is_retained(layer.start_ms));
         part_bytes.extend(retained.map(|layer| Layer::bytes_for(layer.shape)));
         let live_parts =
@@ -88,14 +90,14 @@ impl<'a> SavedKeys<'a> {
         Some(Self { set, layers, table, part_bytes, live_slices, live_parts })
     }
 
-    /// Returns the number of saved layers, including expired ones, for the report of a restore. A
-    /// table has no layers, so the report counts its periods instead. A prepaid table adds nothing.
+    /// Returns the number of saved layers and table periods, which a restore reports together as
+    /// layers.
     pub(crate) fn layers(&self) -> usize {
+        // Expired ones count too. A prepaid table is not divided into parts, and adds nothing.
         self.layers.len() + if self.table.is_prepaid() { 0 } else { self.table.starts_ms.len() }
     }
 
-    /// Returns how many layers the first `parts` parts amount to. The 32 slices of one period count
-    /// as one layer, and fewer slices as none.
+    /// Returns the number of layers and whole table periods in the first `parts` parts.
     pub(crate) fn layers_in(&self, parts: usize) -> usize {
         let slices = parts.min(self.live_slices);
         slices / SLICES_PER_PERIOD + (parts - slices)
@@ -110,9 +112,10 @@ impl<'a> SavedKeys<'a> {
         self.part_bytes.get(part).copied()
     }
 
-    /// Builds the principal's keys from the exact set, a prepaid table and the first `parts` parts.
-    /// Reserves the memory of the layers, and returns `None` if that fails. The caller must still
-    /// reserve the memory of the table.
+    /// Builds the principal's keys, keeping only the first `parts` parts. Returns `None` if the
+    /// layers' memory cannot be reserved.
+    ///
+    /// The caller must still reserve the table's memory.
     pub(crate) fn restore(&self, parts: usize, head: Head, window: Window, budget: &Budget) -> Option<Keys> {
         let slices = parts.min(self.live_slices);
         let empty = |start_ms, shape| {

@@ -58,8 +58,7 @@ struct NameEntry {
     reservation: Arc<NameReservation>,
 }
 
-/// What one [`NameEntry`] reserves: its memory, and one unit of [`Limits::name_count`], which caps
-/// the number of entries.
+/// What one [`NameEntry`] reserves: its memory, and one place in the limited number of entries.
 struct NameReservation {
     _name_count: Reservation,
     memory: NameMemory,
@@ -94,12 +93,11 @@ impl Limits {
         }
     }
 
-    /// Returns the bytes that a snapshot records for the own limits of names, so that a restore can
-    /// set as much aside: the bytes in use, plus those still set aside.
-    ///
-    /// The bytes still set aside count only if the engine has been idle since its own restore.
-    /// `last_call_ms`, the last time that any principal was used, tells whether it has.
+    /// Returns the bytes that the next restore must set aside for the own limits of names.
+    /// `last_call_ms` is the last time that any principal was used.
     pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
+        // Besides the bytes in use, an engine that has been idle since its own restore passes on
+        // the bytes that are still set aside.
         self.reserved.as_ref().map_or(0, |reserved| reserved.bytes_to_save(last_call_ms, window))
             + self.own.sum(|entry| entry.reservation.memory.bytes())
     }
@@ -122,16 +120,16 @@ impl Limits {
         }
     }
 
-    /// Returns the change counter. Call this before reading the limits for a new principal: the
-    /// acquire ensures that those limits include every counted change.
+    /// Returns the change counter. Call this before reading the limits for a new principal.
     pub(super) fn changes(&self) -> u64 {
+        // Acquire: the limits that the caller reads next include every counted change.
         self.changes.load(Acquire)
     }
 
-    /// Adds `count` to the change counter, and returns its previous value. A thread that has set a
-    /// limit adds 1, and a thread that has created a principal adds 0. Both acquire and release, so
-    /// the later thread sees what the earlier one has stored.
+    /// Adds `count` to the change counter, and returns its previous value.
     fn add_changes(&self, count: u64) -> u64 {
+        // A thread that has set a limit adds 1, and a thread that has created a principal adds 0.
+        // Both acquire and release, so the later thread sees what the earlier one has stored.
         self.changes.fetch_add(count, AcqRel)
     }
 }
@@ -295,12 +293,13 @@ impl Engine {
     }
 
     /// Finishes the creation of a principal: applies any limits that have changed meanwhile, and
-    /// then lets callers get its `PrincipalId`. A search by name must find the principal already,
-    /// so that a thread which sets a limit later cannot miss it.
+    /// then lets callers get its `PrincipalId`.
     ///
     /// `changes` is the change counter from before this thread built the principal, or `None` if
     /// another thread built it.
     pub(super) fn list(&self, id: PrincipalId, changes: Option<u64>) {
+        // A search by name must find the principal already, so that a thread which sets a limit
+        // after this check cannot miss it.
         if Some(self.limits.add_changes(0)) != changes {
             self.apply_limits(id);
         }
@@ -323,7 +322,7 @@ impl Engine {
         });
     }
 
-    /// Sets `limits` in `next`, which no other thread can see yet.
+    /// Applies `limits` to the principal `next`, which no other thread can see yet.
     pub(super) fn set_limits(&self, next: &mut Principal, limits: EffectiveLimits, window: Window) {
         next.key_limit = limits.key_limit;
         if let Some(table) = next.keys.table_mut() {

@@ -17,9 +17,8 @@ pub(in crate::engine) struct ReservedForLimits {
 }
 
 impl ReservedForLimits {
-    /// Returns the unused bytes that a snapshot passes on to the next restore. Returns 0 if the
-    /// reservation has expired, or if the engine has been used since the restore. `last_call_ms` is
-    /// the last time that any principal was used.
+    /// Returns the unused bytes that a snapshot passes on to the next restore. Returns 0 once the
+    /// reservation has expired, or `last_call_ms` shows a call after the restore.
     pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
         // A snapshot has no field for the expiry time, so each restore keeps the bytes for a whole
         // new window. If every snapshot passed them on, frequent restarts would keep them for ever.

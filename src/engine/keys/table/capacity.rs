@@ -5,12 +5,13 @@
 //! that were its key limit.
 //!
 //! The keys are stored in *pages*, each for one range of *fingerprints* (hashes of keys). All pages
-//! share the capacity, so removing a key from one page makes space in any other. A page changes its
-//! size only when it is *rebuilt*: replaced by a copy of its live keys (rebuild.rs).
+//! share the capacity, so removing a key from one page makes space in any other. Keys spread
+//! unevenly over the pages, so a capacity includes *spare bytes*. A page changes its size only when
+//! it is *rebuilt*: replaced by a copy of its live keys (rebuild.rs).
 //!
-//! A principal reserves the memory for up to 64 *prepaid* keys at its creation, so that a small
-//! table works even when other tables have filled the memory. The table itself reserves only the
-//! bytes beyond the prepaid ones.
+//! At its creation, a principal reserves the *prepaid* bytes: the memory for up to 64 keys. So a
+//! small table works even when other tables have filled the memory. The table itself reserves only
+//! what it needs beyond those bytes.
 //!
 //! Most methods here only plan a [`Resize`]. The caller reserves its bytes, and then applies it.
 
@@ -20,16 +21,15 @@ use crate::memory::{Budget, Reservation};
 use crate::ring::{Window, WORDS};
 use crate::sync::Arc;
 
-/// A rebuild splits a page in two if the page has at least this many live keys, and both halves fit
-/// into the table's reserved bytes.
+/// The number of live keys at which a rebuild splits a page, if the capacity has enough bytes.
 #[cfg(not(tollgate_loom))]
 pub(super) const MAX_PAGE_KEYS: u64 = 4096;
 /// The number of live keys at which a rebuild splits a page. It is small under a model checker, so
 /// that calls race with a split.
 #[cfg(tollgate_loom)]
 pub(super) const MAX_PAGE_KEYS: u64 = 12;
-/// The smallest capacity, in keys, to which a table shrinks. A smaller table grows to this capacity
-/// in one step, or to its key limit if that is less.
+/// The smallest capacity, in keys, to which a table grows or shrinks. Only a lower key limit makes
+/// it grow to less.
 const MIN_KEYS: u64 = if cfg!(tollgate_loom) { 6 } else { 128 };
 /// The maximum number of keys by which a table grows in one step when memory is short.
 const SMALL_STEP_KEYS: u64 = 1024;
@@ -59,13 +59,13 @@ fn bytes_of_counts(window: Window) -> u64 {
     periods::ring_length(window) * size_of::<u64>() as u64
 }
 
-/// Returns the bytes of a table that holds `prepaid_keys` keys: its one page and its counters.
+/// Returns the bytes that a principal must prepay for a table of `prepaid_keys` keys.
 pub(crate) fn prepaid_table_bytes(prepaid_keys: u64, window: Window) -> u64 {
     Capacity::new(prepaid_keys, 1).bytes + bytes_of_counts(window)
 }
 
-/// Returns the bytes that a table must reserve itself if its pages take `page_bytes`. That is 0 if
-/// the prepaid bytes cover the pages, and otherwise the rest plus a fixed overhead.
+/// Returns the bytes that a table must reserve itself if its pages take `page_bytes`. Returns 0 if
+/// the prepaid bytes suffice.
 pub(super) fn bytes_beyond_prepaid(page_bytes: u64, prepaid_bytes: u64, window: Window) -> u64 {
     const RESERVATION_BYTES: u64 = 32;
     match page_bytes.saturating_sub(prepaid_bytes) {
@@ -74,8 +74,8 @@ pub(super) fn bytes_beyond_prepaid(page_bytes: u64, prepaid_bytes: u64, window: 
     }
 }
 
-/// Returns the maximum bytes that a table reserves under a key limit of `keys`. The result leaves
-/// out the prepaid bytes, and assumes 64 prepaid keys.
+/// Returns the maximum bytes that a table reserves itself under a key limit of `keys`, if its
+/// principal has prepaid for 64 keys.
 pub(crate) fn max_bytes(keys: u64, window: Window) -> u64 {
     let page_bytes = match keys {
         ..=MAX_PAGE_KEYS => Capacity::new(keys, 1).bytes,
@@ -86,7 +86,7 @@ pub(crate) fn max_bytes(keys: u64, window: Window) -> u64 {
 }
 
 impl Capacity {
-    /// Returns the capacity for `keys` keys in `pages` pages, with spare bytes for uneven pages.
+    /// Returns the capacity for `keys` keys in `pages` pages, including spare bytes.
     pub(super) fn new(keys: u64, pages: u64) -> Self {
         let bytes = if pages == 1 && keys <= MAX_PAGE_KEYS {
             page::bytes_for(1, page::preferred_buckets(keys))
@@ -137,25 +137,25 @@ impl Table {
         self.resize(self.capacity, window)
     }
 
-    /// Plans a resize that adds the usual spare bytes for uneven pages, and no keys. A table that
-    /// was restored from a snapshot may lack those bytes.
+    /// Plans a resize that adds any missing spare bytes. A table that was restored from a snapshot
+    /// may lack them.
     pub(crate) fn add_spare_bytes(&self, window: Window) -> Resize {
         self.resize_to(self.capacity.keys, window)
     }
 
-    /// Grows the capacity to `min(key_limit, 64)` keys, the most that a principal with this limit
-    /// would prepay. A principal that was created under a lower limit may have prepaid fewer. Does
-    /// nothing if the table is that large already, or the memory is not free.
+    /// Grows a small table toward `key_limit`, but to at most 64 keys. Does nothing if the memory
+    /// is not free.
     pub(crate) fn grow_to_limit(&mut self, key_limit: u64, budget: &Budget, window: Window) {
+        // A principal that is created under this limit prepays for this many keys. One that was
+        // created under a lower limit may have prepaid for fewer, and catches up here.
         let prepaid_keys = key_limit.min(EXACT_SET_CAPACITY as u64);
         if self.capacity.keys < prepaid_keys {
             self.replace_reservation(self.resize_to(prepaid_keys, window), budget, window);
         }
     }
 
-    /// Applies `resize` to a table that no other thread sees yet, and gives the table a new
-    /// reservation for all its bytes that are not prepaid. Returns `None`, and changes nothing, if
-    /// the memory is not free.
+    /// Applies `resize` with a new reservation, to a table that no other thread sees yet. Returns
+    /// `None`, and changes nothing, if the memory is not free.
     pub(crate) fn replace_reservation(
         &mut self,
         resize: Resize,
@@ -172,18 +172,18 @@ impl Table {
         Some(())
     }
 
-    /// Returns the table's reservation, and first creates an empty one if `resize` needs it.
-    /// Returns `None` while the prepaid bytes suffice. Once the resize has taken effect, the caller
-    /// adjusts the reservation by the added or freed bytes.
+    /// Returns the table's reservation, which the caller adjusts after it has applied `resize`.
+    /// Returns `None` if the table has only ever needed its prepaid bytes.
     pub(crate) fn memory(&mut self, resize: Resize, budget: &Budget) -> Option<Arc<Reservation>> {
+        // The table outgrows its prepaid bytes, so create an empty reservation to add to.
         if self.memory.is_none() && resize.extra_bytes > 0 {
             self.memory = budget.reserve(0).map(Arc::new);
         }
         self.memory.clone()
     }
 
-    /// Plans two alternative ways to grow the table. The first is a large step, for when memory is
-    /// free. The second is a small step, for when memory must first be freed by eviction.
+    /// Plans a large and a small way to grow the table. The caller takes the small one if it must
+    /// first free memory by eviction.
     pub(super) fn growth_steps(&self, key_limit: u64, window: Window) -> [Resize; 2] {
         let spare = self.add_spare_bytes(window);
         if spare.extra_bytes > 0 {
@@ -199,18 +199,18 @@ impl Table {
         [more, more.min(SMALL_STEP_KEYS)].map(|more| self.resize_to(keys + more, window))
     }
 
-    /// Plans a resize to fewer keys if the table is at least half empty, and otherwise returns
-    /// `None`. The resize frees no bytes yet: each page gets smaller when it is rebuilt.
+    /// Plans a resize to fewer keys, or returns `None` if the table is small or more than half
+    /// full. The resize frees no bytes yet: each page gets smaller when it is rebuilt.
     pub(crate) fn begin_shrink(&self, window: Window) -> Option<Resize> {
         let live = self.live_count(window);
         let is_half_empty = 2 * live.max(MIN_KEYS) <= self.capacity.keys;
         is_half_empty.then(|| self.resize_to((live + live / 3).max(MIN_KEYS), window))
     }
 
-    /// Returns the page for `fingerprint` if the table is shrinking, so that the caller can rebuild
-    /// the page smaller. A table is shrinking while `capacity.bytes` is more than `capacity.keys`
-    /// keys need.
+    /// Returns the page for `fingerprint`, for the caller to rebuild it smaller. Returns `None` if
+    /// the table is not shrinking.
     pub(crate) fn page_to_shrink(&self, fingerprint: u64) -> Option<Arc<page::Page>> {
+        // `begin_shrink` has lowered `capacity.keys`, and left more bytes than those keys need.
         let is_shrinking = Capacity::new(self.capacity.keys, self.pages.count).bytes < self.capacity.bytes;
         is_shrinking.then(|| Arc::clone(self.pages.of(fingerprint)))
     }

@@ -30,11 +30,10 @@ pub(super) struct Grid {
 }
 
 impl Grid {
-    /// Returns a grid on which a period begins at `start_ms`. The grid also numbers up to
-    /// [`ring_length`] earlier periods, which a restored table needs.
+    /// Returns a grid on which a period begins at `start_ms`.
     pub(super) fn aligned_to(start_ms: u64, window: Window) -> Self {
-        // Reach back no further: `current` divides the time since `first_ms`, and small numbers
-        // divide faster.
+        // Also number up to `ring_length` earlier periods, which a restored table needs. Reach back
+        // no further: `current` divides the time since `first_ms`, and small numbers divide faster.
         let periods_before = (start_ms / window.period_ms).min(ring_length(window));
         Self { first_ms: start_ms - periods_before * window.period_ms }
     }
@@ -56,8 +55,8 @@ impl Grid {
         self.first_ms + (period - 1) * window.period_ms
     }
 
-    /// Returns the periods that the counters can hold now: [`ring_length`] periods, starting with
-    /// the oldest live one.
+    /// Returns the periods that the counters can hold now: one for each counter, starting with the
+    /// oldest live period.
     pub(super) fn counted_periods(self, window: Window) -> Range<u64> {
         let oldest = self.oldest_live(window);
         oldest..oldest + ring_length(window)

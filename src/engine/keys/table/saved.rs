@@ -25,8 +25,8 @@ use crate::ring::Window;
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
 
-/// The maximum number of saved periods that a restore reads. A window has at most 64 periods, but
-/// the snapshot may come from an engine with shorter periods.
+/// The maximum number of saved periods whose keys are restored. It exceeds the 64 periods that a
+/// window can have, because the saved engine may have had shorter periods.
 const MAX_PERIODS: usize = 512;
 
 /// The number of slices into which a restore divides the keys of one period, so that it can keep a
@@ -39,7 +39,7 @@ pub(crate) struct SavedTable<'a> {
     /// The start time of each saved period, the newest first.
     pub(crate) starts_ms: Vec<u64>,
     pages: Vec<SavedPage<'a>>,
-    /// The number of *prepaid* keys: those whose memory the principal reserves at its own creation.
+    /// The number of keys for which the principal reserves memory at its creation.
     pub(crate) prepaid_keys: u8,
     /// The capacity that the table had when it was saved. `None` before snapshot version 7.
     capacity: Option<Capacity>,
@@ -70,8 +70,8 @@ impl SavedPage<'_> {
 }
 
 impl Table {
-    /// Writes a table's capacity, live periods and live keys. Without a table, or with an expired
-    /// one, the lists of periods and pages are empty.
+    /// Writes a table's capacity, live periods and live keys. A missing or expired table is written
+    /// with no periods and no keys.
     pub(crate) fn write(table: Option<&Self>, writer: &mut Writer, prepaid_keys: u8, window: Window) {
         writer.numbers([prepaid_keys.into()]);
         writer.numbers(table.map_or([0, 0], |table| [table.capacity.keys, table.capacity.bytes]));
@@ -127,8 +127,7 @@ impl<'a> SavedTable<'a> {
         (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages, prepaid_keys, capacity })
     }
 
-    /// Returns the number of saved keys, live or expired, if the table has at most one page.
-    /// Returns `u64::MAX` if it has several.
+    /// Returns the number of saved keys, or `u64::MAX` if the table has more than one page.
     pub(crate) fn single_page_keys(&self) -> u64 {
         match &self.pages[..] {
             [] => 0,
@@ -137,10 +136,10 @@ impl<'a> SavedTable<'a> {
         }
     }
 
-    /// Plans the resize that gives the restored `table` the capacity that it had when it was saved.
-    /// Until then, the table has only the capacity that its restored keys need. If the snapshot
-    /// holds no capacity, the resize adds the usual spare bytes.
+    /// Plans the resize that gives the restored `table` its saved capacity back. Until then, the
+    /// table has only the capacity that its keys need.
     pub(crate) fn resize_to_saved(&self, table: &Table, window: Window) -> Resize {
+        // An old snapshot holds no capacity, so add only the spare bytes that any table has.
         let Some(Capacity { keys, bytes }) = self.capacity else { return table.add_spare_bytes(window) };
         table.resize(
             Capacity { keys: keys.max(table.capacity.keys), bytes: bytes.max(table.capacity.bytes) },

@@ -55,9 +55,8 @@ fn index_of(children: &[Child], fingerprint: u64) -> usize {
 }
 
 impl Node {
-    /// Copies this node, and replaces one page under it by the pages `new`, which cover the same
-    /// fingerprints. Returns the copy as a list of nodes, because a branch with too many children
-    /// splits in two.
+    /// Returns a copy of this node in which the pages `new` replace the page for their
+    /// fingerprints. The result is a list, because a branch with too many children splits in two.
     fn replacing(&self, new: &[Arc<Page>]) -> Vec<Child> {
         let Self::Branch(children) = self else { return leaves(new) };
         let index = index_of(children, new[0].fingerprints.start);
