@@ -15,8 +15,8 @@ use crate::decision::{Decision, Refusal, Touch};
 use crate::quota::SourceCount;
 use crate::ring::{key_of, HashedKey};
 
-/// The maximum number of times that [`Engine::wait_ms`] reads a principal that other threads keep
-/// changing. It then answers from the last reading, so that it stays wait-free.
+/// The maximum number of times that [`Engine::wait_ms`] tries to get a consistent reading of a
+/// principal. This bound keeps the call wait-free.
 const MAX_WAIT_MS_TRIES: u32 = 16;
 
 impl Engine {
@@ -52,21 +52,25 @@ impl Engine {
         })
     }
 
-    /// Like [`track`](Self::track), for a key that comes from a source within the principal.
+    /// Decides about one key like [`track`](Self::track), and shares the principal's limits fairly
+    /// among its sources.
     ///
     /// A source is any 64-bit number, such as a hash of the caller's address. Sources share the
     /// principal's quota. The more new keys a source brought recently, the more tokens it has to
     /// leave for the others. A source that brought none is refused only when all tokens are gone.
     ///
-    /// To make that possible, the token bucket holds up to twice its usual capacity. One source
-    /// alone can bring [`Quota::capacity`](crate::Quota::capacity) new keys at once. All sources
-    /// together can bring twice as many. The refill rate does not change. With
-    /// [`Limiter::Windowed`](crate::Limiter::Windowed) sources are counted, but not held back.
+    /// The tokens that are left for others are extra: the token bucket holds up to twice its usual
+    /// capacity, and refills at the usual rate. So one source can bring
+    /// [`Quota::capacity`](crate::Quota::capacity) new keys at once, and all sources together twice
+    /// as many. With [`Limiter::Windowed`](crate::Limiter::Windowed), each source's keys are
+    /// counted, but no source has to leave tokens.
     ///
-    /// A key limit is shared in a similar way. If a source recently brought `n` keys, its limit is
-    /// lower by `min(n, limit / 10)`. A source that has always been alone may fill the limit.
+    /// A source must also leave a part of the key limit to the others. If it recently brought `n`
+    /// keys, its limit is lower by `min(n, limit / 10)`. A principal's only source so far may fill
+    /// the whole limit.
     ///
-    /// [`track`](Self::track) answers as if no call named a source.
+    /// These rules do not apply to [`track`](Self::track), which answers as if there were no
+    /// sources.
     #[inline]
     pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
         self.decide_one(id, key, Operation::Charge { source: Some(source) }, now_ms, |outcome, spread| {
@@ -76,9 +80,12 @@ impl Engine {
 
     /// Looks for a key, but does not admit it if it is new.
     ///
-    /// This is for hosts that check something else before a key is charged. After [`Touch::New`]
-    /// they go on with [`track`](Self::track) or [`remember`](Self::remember). A known key is
-    /// recorded again when that is due. Wait-free or lock-free, like `track`.
+    /// Use it to run a check of your own before a new key is charged. After [`Touch::New`], call
+    /// [`track`](Self::track) to charge the key, or [`remember`](Self::remember) to record it for
+    /// free.
+    ///
+    /// Touching a known key keeps it known. The call is wait-free for most known keys, and
+    /// otherwise lock-free.
     ///
     /// # Examples
     /// ```
@@ -99,19 +106,20 @@ impl Engine {
 
     /// Records a key without charging it, because the host knows it already.
     ///
-    /// Returns [`Decision::Known`] or [`Decision::Stale`]. The call decides nothing, so
-    /// [`Stats::re_recorded`](crate::Stats::re_recorded) is the only counter that it raises.
+    /// Returns [`Decision::Known`], or [`Decision::Stale`] for a stale handle. The statistics count
+    /// the key neither as known nor as admitted: only
+    /// [`Stats::re_recorded`](crate::Stats::re_recorded) can rise.
     ///
-    /// A concurrent `track` of the same key may still be charged. That race exists only for a
-    /// principal without a key limit.
+    /// If the principal has no key limit, a concurrent `track` of the same key may still be
+    /// charged.
     pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
         self.decide_one(id, key, Operation::Remember, now_ms, |outcome, spread| {
             self.decision(outcome, spread)
         })
     }
 
-    /// Ends an active key, such as a session at its logout. The key stops counting towards the key
-    /// limit at once. The quota gets no token back.
+    /// Removes an active key, such as a session at its logout. The key stops counting towards the
+    /// key limit at once. The quota gets no token back.
     ///
     /// Returns `false` if it did nothing: the key is not active, the handle is stale, or the key is
     /// in a Bloom filter, which can't forget one key. A principal gets such a filter only if it
@@ -133,8 +141,8 @@ impl Engine {
         self.end(load, self.hashed(key), now_ms)
     }
 
-    /// Returns why [`track`](Self::track) would refuse a key, or, if there is a `source`, why
-    /// [`track_from`](Self::track_from) would. Changes nothing.
+    /// Returns why [`track`](Self::track) would refuse a key. With a `source`, it answers for
+    /// [`track_from`](Self::track_from) instead. Changes nothing.
     ///
     /// Ask after [`Decision::Throttled`], with the same arguments. If both the quota and the key
     /// limit refuse, the result is the one with the longer wait. `None` means that the key would
@@ -184,10 +192,14 @@ impl Engine {
 
     /// Returns the milliseconds until [`track`](Self::track) would admit a new key.
     ///
-    /// 0 means at once, and `None` a stale handle. The result assumes that `ahead` other new keys
-    /// are admitted first, and that no more come. Under a key limit, it also assumes that no active
-    /// key is used again, and that there is memory to store the new key. Nothing is charged or
-    /// counted. Wait-free on most processors: see [Progress](crate::engine_guide#progress).
+    /// Returns 0 if a key would be admitted now, and `None` for a stale handle. `ahead` is the
+    /// number of other new keys that will be admitted first.
+    ///
+    /// The result assumes that no further keys come. Under a key limit, it also assumes that no
+    /// active key is used again, and that there is memory to store the new key.
+    ///
+    /// Nothing is charged or counted. Wait-free on most processors: see
+    /// [Progress](crate::engine_guide#progress).
     #[must_use]
     pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
         self.wait(id, None, ahead, now_ms)
@@ -195,8 +207,9 @@ impl Engine {
 
     /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key.
     ///
-    /// Like [`wait_ms`](Self::wait_ms), but the `ahead` other keys come from the same source. The
-    /// result is an estimate if `ahead` is above 0, or if the principal has a key limit.
+    /// `ahead` is the number of other new keys from `source` that will be admitted first. The
+    /// result is an estimate if `ahead` is above 0, or if the principal has a key limit. Otherwise
+    /// this works like [`wait_ms`](Self::wait_ms), and returns `None` for a stale handle.
     #[must_use]
     pub fn wait_ms_from(&self, id: PrincipalId, source: u64, ahead: u32, now_ms: u64) -> Option<u64> {
         self.wait(id, Some(source), ahead, now_ms)
@@ -207,17 +220,19 @@ impl Engine {
         self.retry(id, self.time.at(now_ms), |view| {
             tries += 1;
             let wait_ms = view.wait_ms(source, ahead);
+            // If other threads keep changing the principal, answer from the last reading.
             (view.is_consistent() || tries == MAX_WAIT_MS_TRIES).then_some(wait_ms)
         })
     }
 
-    /// Returns the sources that brought most of a principal's new keys, the heaviest first, or
-    /// `None` for a stale handle.
+    /// Returns a principal's sources, each with its count of recently admitted keys, the highest
+    /// count first. Returns `None` for a stale handle.
     ///
-    /// Only admitted keys count. A count decays exponentially, to 1/e in the time that the quota
-    /// takes to refill [`Quota::capacity`](crate::Quota::capacity) tokens. Without a quota, and
-    /// with [`Limiter::Windowed`](crate::Limiter::Windowed), that time is a window. At most 64
-    /// sources are counted. Sources whose count has decayed below 0.5 are left out.
+    /// At most 64 sources are counted, and those with a count below 0.5 are left out.
+    ///
+    /// The counts decay exponentially. A count falls to 1/e in the time that the quota takes to
+    /// refill [`Quota::capacity`](crate::Quota::capacity) tokens. Without a quota, or with
+    /// [`Limiter::Windowed`](crate::Limiter::Windowed), it falls to 1/e in one window.
     #[must_use]
     pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
         let now_ms = self.time.at(now_ms);

@@ -56,28 +56,33 @@ pub(crate) use tenants::Usage;
 
 /// Decides for each principal whether a key is known, new and admitted, or over the quota.
 ///
-/// Any number of threads may call the methods at the same time. Times are milliseconds from any
-/// origin, and all calls must use the same clock. The engine's time never goes back: a call up to
-/// ten minutes behind counts as made at the highest time so far.
-/// [`Totals::time_jumps`](crate::Totals::time_jumps) counts clock errors, such as a time more than
-/// a year ahead. The engine reads no clock and does no I/O.
+/// Any number of threads may call the methods at the same time. The engine reads no clock and does
+/// no I/O.
 ///
-/// Decisions never fail. If there is no slot or memory for a new principal, the name shares the
-/// overflow principal. If there is no memory to store an admitted key, the engine does not remember
-/// it. A principal with a key limit refuses the key instead, and never forgets an active key early.
+/// Calls pass the time in milliseconds. The origin is up to you, but all calls must use the same
+/// clock. The engine's time never goes back: if a call is up to ten minutes behind the highest time
+/// so far, the engine uses that highest time. [`Totals::time_jumps`](crate::Totals::time_jumps)
+/// counts clock errors, such as a time more than a year ahead.
+///
+/// A decision never returns an error, even when the engine is full:
+///
+/// - A new name that gets no slot or no memory shares the overflow principal.
+/// - If there is no memory to store a new key, the engine admits it as the quota allows, but does
+///   not remember it.
+/// - A principal with a key limit refuses such a key instead. It never forgets an active key early.
 pub struct Engine {
     config: Config,
     /// The length of a layer period. It is cached, because computing it takes a division.
     period_ms: u64,
-    /// The rules that size new layers. They are boxed to keep `Engine` small: restoring a snapshot
-    /// puts several copies of it on the thread's stack.
+    /// The rules that size new layers. The box keeps `Engine` small, because a restore from a
+    /// snapshot puts several copies of `Engine` on the stack.
     growth: Box<SharedGrowth>,
     registry: Registry,
     limits: Limits,
-    /// The limit of `max_memory_bytes`, and how much of it is used.
+    /// The engine's memory limit, `max_memory_bytes`, and how much of it is used.
     budget: Budget,
-    /// The limit on the memory of names and principals, which is half of `budget`. Their bytes
-    /// count in both.
+    /// The limit on the memory of names and principals: half of `budget`. That memory also counts
+    /// towards `budget`.
     names_budget: Budget,
     shortage: Shortage,
     /// The engine's own time. It has a cache line to itself, because each call reads it.
@@ -88,10 +93,11 @@ pub struct Engine {
     refused_for_memory: AtomicU64,
     /// The summed counters of all dropped principals, which stay in [`Engine::totals`].
     dropped_counts: CumulativeCounts,
-    /// The number of Known answers whose principal was dropped before they were counted. Only a
-    /// [`Pinned`] counts its answers that late.
+    /// The number of Known answers that a [`Pinned`] reported only after their principal was
+    /// dropped.
     known_of_dropped: AtomicU64,
-    /// The highest counters that [`Engine::totals`] has returned, so that it never returns less.
+    /// The highest value that [`Engine::totals`] has returned for each counter. It keeps the
+    /// reported counters from falling.
     max_reported_counts: CumulativeCounts,
     /// The reservation for the engine's fixed memory, including the registry and its counters.
     _fixed: Reservation,
@@ -146,9 +152,9 @@ impl Engine {
 
     /// Returns the handle of the principal with this name. Creates the principal if it is missing.
     ///
-    /// If there is no slot or no memory for it, returns [`PrincipalId::OVERFLOW`]. All names
-    /// without a principal share that one, under the default limits. Do not keep `OVERFLOW` as the
-    /// name's handle: the name may get a principal when it is interned again.
+    /// If there is no slot or no memory for it, returns [`PrincipalId::OVERFLOW`]. All such names
+    /// share the overflow principal, which has the default limits. Do not cache that handle,
+    /// because a later `intern` may give the name a principal of its own.
     ///
     /// A name with a [key limit of its own](Self::set_key_limit) can get a slot even if there are
     /// already `max_principals` principals.
@@ -171,8 +177,8 @@ impl Engine {
         })
     }
 
-    /// Creates and lists the principal of a name, or lists the one that a faster thread has added.
-    /// Returns `None` if there is no slot or no memory for it.
+    /// Creates the principal of a name, marks it as listed, and returns its handle. Returns `None`
+    /// if there is no slot or no memory for it.
     fn add_principal(&self, name: &str, window: Window) -> Option<PrincipalId> {
         let changes = self.limits.changes();
         let limits = self.limits.of(name);
@@ -186,6 +192,7 @@ impl Engine {
         }
         self.set_limits(&mut principal, limits, window);
         let own_id = principal.id;
+        // If another thread has added the name first, list and return that thread's principal.
         let id = self.registry.add(name, principal, window.now_ms)?;
         self.list(id, (id == own_id).then_some(changes));
         Some(id)
@@ -220,7 +227,7 @@ impl Engine {
 
 /// Helpers that read or change a principal. Those that take a handle return `None` if it is stale.
 impl Engine {
-    /// Returns a view of the value that was loaded from `slot`, if that is the principal `id`.
+    /// Returns a view of the principal that was `loaded` from `slot`, or `None` if `id` is stale.
     #[inline(always)]
     fn view_of<'a>(
         &self,
@@ -233,8 +240,10 @@ impl Engine {
         View::new(&slot.principal, loaded, window, &self.time)
     }
 
-    /// Calls `call` with a fresh view of the principal until it returns `Some`. Each view's time is
-    /// `at_ms` or the engine's own, whichever is later.
+    /// Runs `call` on a view of the principal, and repeats with a new view while `call` returns
+    /// `None`. Returns the result of `call`, or `None` if the handle is stale.
+    ///
+    /// The view's time is the later of `at_ms` and the engine's time.
     fn retry<T>(
         &self,
         id: PrincipalId,
@@ -254,7 +263,7 @@ impl Engine {
         self.retry(id, 0, |view| Some(read(view)))
     }
 
-    /// Returns a copy of the principal in which all counts belong to the same moment. Lock-free.
+    /// Returns a consistent copy of the principal, or `None` if the handle is stale. Lock-free.
     fn copy_of(&self, id: PrincipalId) -> Option<Principal> {
         self.retry(id, 0, |view| Some(view.copy()).filter(|_| view.is_consistent()))
     }
@@ -264,8 +273,8 @@ impl Engine {
         self.registry.handles().filter(|&id| self.registry.is_listed(id)).filter_map(|id| self.copy_of(id))
     }
 
-    /// Applies `change` to a copy of the principal, swaps the copy in, and returns the result of
-    /// `change`. If that result is `None`, the principal stays as it is.
+    /// Replaces the principal by a copy that `change` has edited, and returns the result of
+    /// `change`. `change` can cancel the edit by returning `None`.
     ///
     /// Lock-free: `change` runs again if another thread has changed the principal meanwhile.
     fn change<T>(&self, id: PrincipalId, change: impl Fn(&mut Principal, Window) -> Option<T>) -> Option<T> {

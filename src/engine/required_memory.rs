@@ -6,8 +6,8 @@ use crate::config::{Config, BYTES_PER_ENGINE, MIN_MEMORY_BYTES};
 
 /// The length of the longest name that [`Config::memory_for_keys`] allows for, in bytes.
 const MAX_NAME_BYTES: u64 = 64;
-/// The extra bytes for calls that race to enlarge a table of keys. Each such call reserves the
-/// memory for a moment, although only one of them keeps it.
+/// The extra bytes for calls that enlarge the same hash table of keys at the same time. Each of
+/// them briefly reserves memory, although only one keeps it.
 const BYTES_FOR_GROWTH: u64 = 256 << 10;
 
 impl Config {

@@ -8,11 +8,12 @@ use crate::ring::shape::{rate_of_load, Sizing};
 
 /// The calculated size of one principal's filter. [`Config::size_of_filter`] returns it.
 ///
-/// The size applies once the principal has more than the 64 keys that it stores without a filter.
+/// A principal needs no filter for its first 64 keys, so this size applies only beyond that.
 /// [`Stats`](crate::Stats) say what an engine really uses.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct FilterSize {
-    /// The capacity of one layer, in keys. It is at least one period's share of the requested keys.
+    /// The capacity of one layer, in keys. It is at least the `keys` that were passed to
+    /// `size_of_filter`, divided by `Config::layers`.
     pub layer_pids: u64,
     /// The size of one layer in bits.
     pub layer_bits: u64,
@@ -25,8 +26,8 @@ pub struct FilterSize {
     /// The size of the whole filter in bytes: `layers` times `layer_bytes`.
     pub bytes: u64,
     /// The fraction of never-seen keys that are answered Known when all live layers are full. It is
-    /// at most the configured rate. Small layers get spare bits, so it is far lower for up to
-    /// 100,000 new keys an hour.
+    /// at most the configured rate. For up to 100,000 new keys an hour it is far lower, because
+    /// small layers get extra bits.
     pub false_positive_rate: f64,
 }
 

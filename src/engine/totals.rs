@@ -10,11 +10,12 @@ use crate::stats::{Stats, Totals};
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 
-/// The four counters of [`Stats`] that stay in the totals when a principal is dropped.
-/// [`cumulative_counts`] lists them.
+/// The four counters of [`Stats`] that stay in the totals when a principal is dropped: `admitted`,
+/// `throttled`, `re_recorded` and `ghost_hits`.
 pub(super) type CumulativeCounts = [AtomicU64; 4];
 
-/// Returns the fields of `stats` that correspond to a [`CumulativeCounts`], in the same order.
+/// Returns the four counters of `stats` that a [`CumulativeCounts`] stores, in the order in which
+/// it stores them.
 fn cumulative_counts(stats: &mut Stats) -> [&mut u64; 4] {
     [&mut stats.admitted, &mut stats.throttled, &mut stats.re_recorded, &mut stats.ghost_hits]
 }
@@ -75,8 +76,8 @@ impl Engine {
         }
     }
 
-    /// Returns how often [`track_from`](Self::track_from) had no memory to count the keys of its
-    /// `source`. Such a source is treated as if it had brought no keys before.
+    /// Returns how often [`track_from`](Self::track_from) had no memory to count how many keys each
+    /// sender brings. Such a call treats its `source` as a sender that has brought no keys yet.
     #[must_use]
     pub fn ignored_sources(&self) -> u64 {
         self.ignored_sources.load(Relaxed)

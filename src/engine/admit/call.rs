@@ -48,9 +48,8 @@ pub(crate) struct Call<'a> {
 }
 
 impl Call<'_> {
-    /// Returns the call's principal, or `None` if the handle is stale. `loaded` is the result of
-    /// `slot.load()`. Also notes the time of the call in the slot, so that the principal is not
-    /// idle.
+    /// Returns the principal that was `loaded` from the call's slot, and marks it as not idle.
+    /// Returns `None` if the call's handle is stale.
     #[inline(always)]
     pub(crate) fn enter<'v>(&self, loaded: &'v Loaded) -> Option<&'v Published> {
         let principal = loaded.as_deref().filter(|principal| principal.id() == self.id)?;
@@ -68,8 +67,7 @@ impl Call<'_> {
     }
 }
 
-/// The statistics of one call's keys. They are added to the principal's statistics after the call's
-/// plans have taken effect.
+/// The statistics that one call collects about its keys, before it adds them to the principal's.
 #[derive(Default)]
 pub(crate) struct Counts {
     known: u32,
@@ -102,7 +100,8 @@ impl Counts {
         }
     }
 
-    /// Adds these counts to the principal's statistics.
+    /// Adds these counts to the principal's statistics. Call it only after the counted plans have
+    /// taken effect.
     #[inline(always)]
     pub(super) fn publish(self, call: &Call<'_>, state: &State<'_>) {
         let add = |counter: &AtomicU64, count: u32| {

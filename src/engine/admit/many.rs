@@ -3,9 +3,11 @@
 //! The keys are processed in groups of up to 64. A group loads its principal once, and the cache
 //! misses of its keys overlap.
 //!
-//! The *fast path* answers the group's leading *recent* keys: known keys that need not be recorded
-//! again yet. The other keys share one *swap*, which replaces the principal by a changed copy. A
-//! principal with a key limit stores its keys in a hash *table*. Recording a key there needs no
+//! A key is *recent* if it is known and need not be recorded again yet. The *fast path* answers the
+//! recent keys at the start of a group. The remaining keys are recorded with one *swap*, which
+//! replaces the principal by a changed copy. That copy carries a list of these *pending* keys.
+//!
+//! A principal with a key limit stores its keys in a hash *table*. Recording a key there needs no
 //! swap, so such keys are decided one by one.
 
 use super::call::{set_bits, Call, Counts};
@@ -16,8 +18,8 @@ use crate::engine::principal::{
 use crate::engine::Engine;
 use crate::ring::{HashedKey, GROUP};
 
-/// The number of keys whose cache lines are prefetched while an earlier key is decided. It is
-/// small, because a processor can have only a few dozen such requests in flight.
+/// How many keys ahead a call prefetches. The number is small, because a processor can have only a
+/// few dozen memory requests in flight.
 const PREFETCHED_KEYS: usize = 4;
 
 impl Engine {
@@ -45,9 +47,12 @@ impl Engine {
         self.decide_many(id, None, keys, now_ms, decisions);
     }
 
-    /// Like [`track_many`](Self::track_many), but decides each key as
-    /// [`track_from`](Self::track_from) does. `source` identifies the sender of the keys, such as
-    /// by a hash of its address.
+    /// Decides about many keys that all come from one source, and writes a decision for each.
+    ///
+    /// A source is a number that identifies the sender, such as a hash of its address. The
+    /// decisions are the same as if [`track_from`](Self::track_from) were called for each key in
+    /// order. As with [`track_many`](Self::track_many), calls of other threads may take effect
+    /// between two keys.
     ///
     /// # Panics
     /// Panics if `keys` and `decisions` differ in length.
@@ -92,7 +97,8 @@ impl Engine {
         }
     }
 
-    /// Runs the fast path for one group. Returns how many of its leading keys are certainly recent.
+    /// Returns how many keys at the start of `keys` are recent. The result may be too low, but
+    /// never too high.
     #[inline(always)]
     fn count_recent(&self, call: &Call<'_>, keys: &[u64]) -> usize {
         let loaded = call.slot.load();
@@ -110,7 +116,7 @@ impl Engine {
     }
 
     /// Decides about the keys of a group that the fast path has not answered. Sets `has_recorded`
-    /// if a swap may have left a list of keys in the principal. The caller must drop that list.
+    /// if the principal may now have a list of pending keys, which the caller must drop.
     #[inline(never)]
     fn decide_rest(&self, call: Call<'_>, keys: &[u64], decisions: &mut [Decision], has_recorded: &mut bool) {
         let hashed = &mut [HashedKey::default(); GROUP][..keys.len()];
@@ -137,11 +143,10 @@ impl Engine {
         }
     }
 
-    /// Decides about several keys with at most one swap, and returns how many it has decided. Stops
-    /// before the first key that needs an allocation, such as a new Bloom filter layer. Sets
-    /// `has_recorded` if it plans to record a key.
+    /// Decides about as many of the first keys as one swap can cover, and returns their number.
+    /// After 0, the caller must decide the first key alone.
     ///
-    /// Returns 0 if the caller should decide the first key alone.
+    /// Sets `has_recorded` if the principal may now have a list of pending keys.
     #[inline(always)]
     fn decide_together(
         &self,
@@ -165,6 +170,7 @@ impl Engine {
                 principal.prefetch_layers(later);
             }
             let state = next.as_ref().map_or(**view, |next| State::of_unpublished(next, view.window));
+            // Stop before a key that needs an allocation, such as a new Bloom filter layer.
             let Ok(plan) = state.plan(key, call.operation, &Attempt::default()) else { break };
             *has_recorded |= plan.records_key();
             match &plan {

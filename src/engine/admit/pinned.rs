@@ -14,26 +14,30 @@ use crate::sync::Ordering::Relaxed;
 
 /// A principal that stays loaded for the keys of one request. [`Engine::pin`] creates it.
 ///
-/// Its methods answer as the engine's own would, if called with the `now_ms` of `pin`. Known keys
-/// are about twice as fast, and count in the statistics when the `Pinned` is dropped. A key that
-/// [ends](Engine::forget) meanwhile may still be answered Known.
+/// Its methods work like those of the engine, with the `now_ms` that was passed to `pin`. They
+/// answer known keys about twice as fast. There are two differences:
 ///
-/// Drop it when the request ends. Until then it keeps the principal's Bloom filter layers in
-/// memory, even evicted ones. If the engine's memory is full, the first call that needs this memory
-/// waits about 100 ms for it. Later calls skip that wait, and go on without the memory.
+/// - The statistics may count its Known answers only when the `Pinned` is dropped.
+/// - If [`Engine::forget`] removes a key after `pin`, the `Pinned` may still answer Known for it.
+///
+/// Drop the `Pinned` when the request ends, because it keeps the principal's Bloom filter layers in
+/// memory, even evicted ones. That can delay other calls when the engine's memory is full. The
+/// first call that needs the memory of those layers waits about 100 ms. Later calls go on without
+/// that memory.
 #[must_use]
 pub struct Pinned<'a> {
     engine: &'a Engine,
-    /// The arguments that all keys share, or `None` if the principal's handle names no slot.
+    /// The arguments that all keys share. `None` if the `PrincipalId` points to no slot of the
+    /// engine's registry.
     call: Option<Call<'a>>,
-    /// The pinned value of the principal, or `None` if the principal's handle is stale.
+    /// The value that is kept loaded, or `None` if the engine has dropped the principal.
     loaded: Option<Loaded>,
     /// The number of Known answers that are not in the engine's statistics yet.
     known: usize,
 }
 
 impl Engine {
-    /// Returns a handle that keeps a principal loaded, for keys that come one by one.
+    /// Looks a principal up once, and returns a `Pinned` that decides about its keys one by one.
     ///
     /// If all keys are at hand, [`track_many`](Self::track_many) is faster.
     ///
@@ -69,7 +73,7 @@ impl<'a> Pinned<'a> {
         self.charge(None, key)
     }
 
-    /// Decides about one key that comes from a source, like [`Engine::track_from`].
+    /// Decides about one key, like [`Engine::track_from`]. `source` identifies the key's sender.
     #[inline]
     pub fn track_from(&mut self, source: u64, key: u64) -> Decision {
         self.charge(Some(source), key)
@@ -92,8 +96,8 @@ impl<'a> Pinned<'a> {
         self.decide_on_newest_value(call, key)
     }
 
-    /// Decides about a key that is not recent in the pinned value. That value may be out of date,
-    /// so this decides on the principal's newest value, and then pins the newest one.
+    /// Decides about a key with the principal's newest value, because the pinned value may be out
+    /// of date. Afterwards the newest value is pinned.
     #[inline(never)]
     fn decide_on_newest_value(&mut self, mut call: Call<'a>, key: u64) -> Decision {
         // Unpin first, or the call could wait for memory that this handle holds.

@@ -5,14 +5,14 @@
 
 use crate::quota::state::Refused;
 
-/// Returns the milliseconds until a refused caller should retry, from 1 to `max_ms`. The wait ends
-/// between the next token and the one after it. `spread`, a part of the key's hash, decides where,
-/// so that refused callers do not all return at once.
-///
-/// Waits that are cut to `max_ms` are still spread, over at least `min(interval_ms, max_ms) / 2`
-/// milliseconds. A caller that returns too early is only told to wait again.
+/// Returns the milliseconds until a refused caller should retry, from 1 to `max_ms`. `spread` adds
+/// jitter, so that refused callers do not all return at once.
 #[inline(always)]
 pub(crate) fn retry_after(Refused { wait_ms, interval_ms }: Refused, spread: u16, max_ms: u32) -> u32 {
+    // The wait ends between the next token and the one after it. `spread`, a part of the key's
+    // hash, decides where. Waits that are cut to `max_ms` are still spread, over at least
+    // `min(interval_ms, max_ms) / 2` milliseconds. A caller that returns too early is only told to
+    // wait again.
     let max = u64::from(max_ms);
     let stretch = interval_ms.clamp(1, max);
     let latest = wait_ms.saturating_add(stretch).min(max);

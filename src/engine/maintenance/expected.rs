@@ -11,10 +11,8 @@ use crate::engine::Engine;
 use crate::ring::Layer;
 
 impl Engine {
-    /// Like [`track`](Self::track), for a principal without limits that is expected to bring
-    /// `keys_per_window` new keys. Once its exact set is full, it gets a layer for one period's
-    /// share of those keys, if that memory is free. Later layers are sized by the keys that have
-    /// really come.
+    /// Decides about one key like [`track`](Self::track), and sizes the principal's first layer for
+    /// `keys_per_window` new keys in each window. It is meant for principals without limits.
     #[cfg_attr(any(not(feature = "jni"), tollgate_loom), allow(dead_code, reason = "only Java calls it"))]
     pub(crate) fn track_expecting(
         &self,
@@ -27,6 +25,8 @@ impl Engine {
         if decision != Decision::Admitted {
             return decision;
         }
+        // Once the exact set is full, add a layer for one period's share of the expected keys, if
+        // that memory is free. Later layers are sized by the keys that have really come.
         let window = self.window(self.time.at(now_ms));
         let first_layer = |view: &View<'_>| {
             if view.key_limit().is_some()

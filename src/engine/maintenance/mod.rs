@@ -3,8 +3,8 @@
 //!
 //! *Name memory* holds the principals themselves, the limits that are set for individual
 //! principals, and the counts of each principal's *sources* (the callers that share it). Name
-//! memory may take half of the memory limit, so many principals cannot starve the layers. Layers
-//! are evicted for a new name, so they cannot keep it out.
+//! memory may take at most half of the memory limit, which leaves the other half to the layers.
+//! Within its half, name memory has priority: layers are evicted to make room for it.
 //!
 //! A layer is *live* for a window from its start, and then *expired*. If a principal has a *key
 //! limit* (a maximum number of live keys), none of its live keys is evicted.
@@ -34,11 +34,11 @@ use std::collections::BinaryHeap;
 const SHORT_WAIT_STEPS: u32 = 8;
 /// The number of back-off steps of a long wait: about 100 ms in all.
 const LONG_WAIT_STEPS: u32 = 110;
-/// An eviction tries to free an extra `limit / EVICTION_HEADROOM_DIVISOR` bytes, so that the next
-/// eviction is not due at once.
+/// The memory limit divided by this number is the *headroom*: the extra bytes that an eviction
+/// tries to free, so that the next eviction is not due at once.
 const EVICTION_HEADROOM_DIVISOR: u64 = 16;
 
-/// A callback that returns whether the call still needs the memory for which it is evicting layers.
+/// A callback that returns whether the caller still needs the memory that it asked for.
 type IsNeeded<'a> = &'a dyn Fn() -> bool;
 
 /// How long a call waits for the memory of evicted layers to become free.
@@ -46,15 +46,15 @@ type IsNeeded<'a> = &'a dyn Fn() -> bool;
 pub(crate) enum WaitPolicy {
     /// Wait for some microseconds, because the call can do without the memory for a while.
     Short,
-    /// Wait for about 100 ms, and then evict further layers.
+    /// Wait for up to about 100 ms. If the memory is still not free then, evict further layers.
     Long,
 }
 
-/// The result of an eviction: whether it had to skip principals that have a key limit.
+/// Whether an eviction had to spare the keys of principals that have a key limit.
 #[derive(PartialEq)]
 enum Eviction {
     Unrestricted,
-    /// Some principal has a key limit, so its live keys were not evicted. No wait frees their
+    /// Some principal has a key limit, so its live keys were spared. Waiting will not free their
     /// memory.
     SkippedKeyLimited,
 }
@@ -68,9 +68,8 @@ pub(crate) enum AddLayerResult {
 }
 
 impl Engine {
-    /// Tries to add a layer to a principal that has none with free capacity. If another thread is
-    /// adding one, this waits for one back-off step instead. Either way it notes in `attempt` what
-    /// was tried, and the caller must decide about its key again.
+    /// Tries to add a layer to a principal, or waits briefly if another thread is adding one.
+    /// Afterwards the caller must retry its key with the updated `attempt`.
     #[cold]
     pub(crate) fn provide_layer(&self, slot: &Slot, id: PrincipalId, window: Window, attempt: &mut Attempt) {
         // If each thread made a layer, they would evict for memory that nobody needs. But the
@@ -127,8 +126,8 @@ impl Engine {
         }
     }
 
-    /// Gives a principal the counters of how many new keys each source brings. If there is no
-    /// memory for them, increments `ignored_sources` instead.
+    /// Allocates a principal's counters of new keys for each source. If there is no memory for
+    /// them, counts that failure in `Engine::ignored_sources`.
     #[cold]
     pub(crate) fn add_sources(&self, id: PrincipalId, now_ms: u64) {
         let Some(memory) = self.reserve_for_name(CountedSources::BYTES) else {
@@ -152,14 +151,12 @@ impl Engine {
 
     /// Reserves `bytes`, evicting layers and waiting for their readers if necessary. Returns `None`
     /// if the bytes cannot be freed.
-    ///
-    /// A failed long wait starts a [`Shortage`], which lasts until a layer is added. In its first
-    /// second no call evicts. After that second, calls evict again but wait only briefly.
     pub(crate) fn reserve(&self, bytes: u64, wait_policy: WaitPolicy) -> Option<Reservation> {
         self.reserve_while(bytes, wait_policy, &|| true)
     }
 
-    /// Like [`reserve`](Self::reserve), but gives up as soon as `is_needed` returns `false`.
+    /// Reserves `bytes`, evicting layers and waiting for their readers if necessary. Returns `None`
+    /// if the bytes cannot be freed, or if `is_needed` returns `false` meanwhile.
     fn reserve_while(
         &self,
         bytes: u64,
@@ -170,6 +167,8 @@ impl Engine {
             return Some(reserved);
         }
         let now_ms = self.time.latest_ms();
+        // A failed long wait starts a `Shortage`, which lasts until a layer is added. In its first
+        // second no call evicts. After that second, calls evict again but wait only briefly.
         if self.config.has_only_tables || self.shortage.is_fresh(now_ms) {
             return None;
         }
@@ -219,10 +218,10 @@ impl Engine {
         self.budget.reserve(bytes)
     }
 
-    /// Evicts layers until `bytes` will fit once their readers are done, and tries to free some
-    /// headroom, too. Expired layers go first, and then the oldest layers of the largest
-    /// principals.
+    /// Evicts layers to make room for `bytes`, without waiting for their readers. Expired layers
+    /// are evicted first, and then the oldest layers of the largest principals.
     fn evict(&self, bytes: u64, is_needed: IsNeeded<'_>) -> Eviction {
+        // Try to free some headroom, too.
         let wanted = bytes.saturating_add(self.budget.limit / EVICTION_HEADROOM_DIVISOR);
         let mut eviction = Eviction::Unrestricted;
         if self.budget.will_fit(wanted) {
@@ -271,8 +270,8 @@ impl Engine {
     }
 }
 
-/// The eviction priority of a principal's oldest layer. The greatest is evicted first: expired
-/// layers before live ones, and then by the bytes of all the principal's layers.
+/// The eviction priority of a principal's oldest layer. Expired layers are evicted first, and then
+/// those of the principal whose layers take the most bytes.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Victim {
     is_expired: bool,

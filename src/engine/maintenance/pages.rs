@@ -18,10 +18,10 @@ use crate::ring::{HashedKey, Window};
 use crate::sync::Arc;
 
 impl Engine {
-    /// Tries once to give a principal a page to which `key` can be written: it creates the table or
-    /// rebuilds the key's page. `is_missing` tells whether the caller still needs that. Returns
-    /// `false` if there is no memory for it. Either way, the caller must decide about its key
-    /// again.
+    /// Creates the principal's table or rebuilds one page, so that `key` can be written. Does
+    /// nothing if `is_missing` says that the page is no longer needed.
+    ///
+    /// Returns `false` if there is no memory. After either result, the caller must retry its key.
     #[cold]
     pub(crate) fn provide_page(
         &self,
@@ -55,8 +55,8 @@ impl Engine {
         true
     }
 
-    /// Replaces a principal's expired table by an empty one. Also gives a first table to a
-    /// principal with a key limit.
+    /// Gives a principal an empty table, if its table has expired or if it has a key limit but no
+    /// table yet.
     fn begin_table(&self, id: PrincipalId) {
         self.change(id, |next, window| {
             if !next.keys.table().map_or(next.has_key_limit(), |table| table.has_expired(window)) {
@@ -69,9 +69,10 @@ impl Engine {
         });
     }
 
-    /// Does one step of shrinking a half-empty table: rebuilds the page that holds `fingerprint`. A
-    /// pass over the table starts with the fingerprint 0. Returns the first fingerprint of the next
-    /// page, or `None` after the last page or if there is nothing to shrink.
+    /// Shrinks the page that holds `fingerprint`, if the table is half empty. Returns the first
+    /// fingerprint of the next page, or `None` if no page is left to shrink.
+    ///
+    /// To shrink a whole table, start with the fingerprint 0.
     pub(super) fn shrink_page(&self, id: PrincipalId, fingerprint: u64) -> Option<u64> {
         if let Some(resize) = self.read_table(id, Table::begin_shrink).filter(|_| fingerprint == 0) {
             self.rebuild(id, None, resize, None);
@@ -86,10 +87,10 @@ impl Engine {
         page.next()
     }
 
-    /// Applies `resize` to a table's capacity. If `page` is given, rebuilds that page in the same
-    /// swap. If the table grows, `more` must hold the extra bytes, reserved from the memory limit.
-    /// Returns `None` if there was nothing left to do, or if another call has made the resize out
-    /// of date.
+    /// Changes a table's capacity as `resize` says, and rebuilds `page` if one is given. `more` is
+    /// the reserved memory by which the table grows, if it does.
+    ///
+    /// Returns `None` if the resize was not applied, such as when another call was faster.
     fn rebuild(
         &self,
         id: PrincipalId,
@@ -107,6 +108,7 @@ impl Engine {
         }
         let memory = loop {
             // Only the rebuild of another page makes an update out of date.
+            // Give up if there is nothing left to do, or if the resize itself is out of date.
             let update = self.read_table(id, |table, _| table.prepare(resize, page, &copy))?;
             let published = self.change(id, |next, _| {
                 let table = next.keys.table_mut()?;
@@ -124,8 +126,8 @@ impl Engine {
         Some(())
     }
 
-    /// Calls `read` with a principal's table. Returns `None` if it has none, or the handle is
-    /// stale.
+    /// Calls `read` with a principal's table, and returns its result. Returns `None` if the
+    /// principal has no table, or has been dropped.
     pub(super) fn read_table<T>(
         &self,
         id: PrincipalId,

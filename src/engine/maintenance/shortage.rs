@@ -1,8 +1,8 @@
 //! Remembers a memory *shortage*: a call has evicted layers, waited for their memory, and still not
 //! got enough. Later calls then do not repeat that search and wait.
 //!
-//! This is only a hint, so all orderings are relaxed. A call that reads an old value searches once
-//! too often, or does without memory as if it had come a moment earlier.
+//! A shortage is only a hint, so all orderings are relaxed. At worst, a call that reads an outdated
+//! value evicts needlessly, or goes without memory that has just become free.
 
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 
@@ -22,8 +22,8 @@ impl Shortage {
         self.0.store(now_ms, Relaxed);
     }
 
-    /// Ends the shortage. Call it after adding a layer: there is memory again, and later calls have
-    /// a new layer to evict.
+    /// Ends the shortage. Call it after a layer was added, because that shows that there is memory
+    /// again, and gives later calls a layer to evict.
     pub(crate) fn end(&self) {
         if self.is_noted() {
             self.0.store(NEVER, Relaxed);

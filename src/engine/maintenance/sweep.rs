@@ -15,9 +15,9 @@ use crate::engine::Engine;
 use crate::stats::Swept;
 use crate::sync::Ordering::Relaxed;
 
-/// The number of cursor values that belong to one slot.
+/// The number of cursor values for each slot. A cursor is `slot * CURSORS_PER_SLOT + position`.
 const CURSORS_PER_SLOT: u64 = 1 << 40;
-/// The number of consecutive fingerprints that one cursor value stands for. A cursor holds only the
+/// The factor that turns a cursor's position into a fingerprint. A cursor has room for only the
 /// high bits of a fingerprint.
 const FINGERPRINTS_PER_CURSOR: u64 = (1 << FINGERPRINT_BITS) / CURSORS_PER_SLOT;
 
@@ -36,9 +36,8 @@ impl Engine {
         swept
     }
 
-    /// Does one step of a sweep, which covers at most one slot and one page, and counts in `swept`
-    /// what it drops. A sweep starts with the cursor 0. Returns the next cursor, or `None` after
-    /// the last slot.
+    /// Sweeps the slot at `cursor`, and adds what it drops to `swept`. Returns the next cursor, or
+    /// `None` after the last slot. A sweep starts with the cursor 0.
     pub(crate) fn sweep_step(&self, cursor: u64, swept: &mut Swept) -> Option<u64> {
         if let Some(reserved) = &self.limits.reserved {
             reserved.free_if_expired(self.window(self.time.latest_ms()));
@@ -47,6 +46,7 @@ impl Engine {
         let slot = self.registry.slot_at((cursor / CURSORS_PER_SLOT) as usize)?;
         if let Some(id) = self.principal_to_sweep(&slot) {
             self.drop_expired(id, swept);
+            // One step shrinks at most one page, so a large table takes several steps.
             if let Some(next) = self.shrink_page(id, (cursor - start) * FINGERPRINTS_PER_CURSOR) {
                 return Some(start + next.div_ceil(FINGERPRINTS_PER_CURSOR));
             }
@@ -59,12 +59,11 @@ impl Engine {
         cursor.is_multiple_of(CURSORS_PER_SLOT)
     }
 
-    /// Returns the handle of a slot's principal, or `None` if the slot alone shows that there is
-    /// nothing to free. Skipping such slots saves nearly all cache misses among many small
-    /// principals.
+    /// Returns the handle of a slot's principal, or `None` if the sweep can skip this slot.
     fn principal_to_sweep(&self, slot: &Slot) -> Option<PrincipalId> {
         // In a `KeyLimiter`, a principal whose keys never outgrew its first reservation has nothing
-        // to free until it is idle.
+        // to free until it is idle. The slot alone shows that. Among many small principals, not
+        // loading them saves nearly all cache misses.
         let is_small = self.config.has_only_tables && !slot.has_grown.load(Relaxed);
         if is_small && !slot.is_idle(self.window(self.time.latest_ms())) {
             return None;
@@ -72,7 +71,7 @@ impl Engine {
         slot.handle()
     }
 
-    /// Drops a principal if it is idle, and otherwise its expired parts. Counts them in `swept`.
+    /// Drops an idle principal, or the expired parts of any other. Adds what it drops to `swept`.
     fn drop_expired(&self, id: PrincipalId, swept: &mut Swept) {
         if let Some(layers) = self.drop_if_idle(id) {
             swept.principals += 1;
@@ -92,8 +91,8 @@ impl Engine {
         })
     }
 
-    /// Drops a principal if it is idle and its quota has refilled, so that a new principal of that
-    /// name gains no token. Returns the number of its expired layers, or `None` if it stays.
+    /// Drops a principal if it is idle and its quota has refilled. Returns the number of expired
+    /// layers that it had, or `None` if it was not dropped.
     #[cold]
     pub(crate) fn drop_if_idle(&self, id: PrincipalId) -> Option<u32> {
         let slot = self.registry.slot(id).filter(|slot| id != PrincipalId::OVERFLOW && slot.is_listed(id))?;
@@ -103,6 +102,7 @@ impl Engine {
         // removal fails.
         self.view(id, |view| {
             let is_idle = slot.is_idle(view.window);
+            // Wait for the quota to refill, or a new principal of this name would gain tokens.
             if !is_idle || !view.quota_state().is_as_new(self.config.limiter_config(), view.window.now_ms) {
                 return None;
             }
@@ -110,14 +110,14 @@ impl Engine {
         })?
     }
 
-    /// Drops the principal that `view` has read, and frees its name and slot. Its counters stay in
-    /// [`Engine::totals`]. Returns the number of its expired layers. Returns `None` and drops
-    /// nothing if another call has changed the principal since that read.
+    /// Drops the principal that `view` has read, and returns the number of expired layers that it
+    /// had. Returns `None` and drops nothing if another call has changed the principal meanwhile.
     pub(crate) fn drop_principal(&self, view: &View<'_>) -> Option<u32> {
         if !view.remove() {
             return None;
         }
         let last = view.copy();
+        // Free the name and the slot, but keep the counters for `Engine::totals`.
         self.registry.free(&last.name, last.id);
         self.keep_counts_of_dropped(&last, view.window);
         Some(last.keys.ring.expired(view.window) as u32)

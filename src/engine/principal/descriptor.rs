@@ -27,23 +27,22 @@ const CHARGED: u128 = 1 << 80;
 const TO_TABLE: u128 = 1 << 79;
 const TO_LAYER: u128 = 1 << 78;
 
-/// What a change writes to the principal's Bloom filter layers or its hash table of keys. All
-/// values of the principal share that memory.
+/// What a change writes to the principal's Bloom filter layers, or to its hash table of keys. These
+/// are written in place, because all values of the principal share them.
 #[derive(Clone, Copy)]
 pub(crate) enum Write {
-    /// Sets the bits of the value's *pending* keys: those that `track_many` has admitted together.
-    /// Usually there are none, so this variant also serves as "write nothing".
+    /// Sets the Bloom filter bits of all keys that `track_many` has left *pending* in the value.
+    /// Usually no key is pending, and then this writes nothing.
     Pending,
     /// Sets the bits of one key in the newest layer.
     Layer(Place),
-    /// Writes one word of the table, which records or ends a key.
+    /// Writes one word of the hash table, to record or remove a key.
     Table(Word),
 }
 
 impl Write {
-    /// Returns the write that sets one key's bits in the newest layer. `place` says which bits.
-    /// Returns `None` if they lie beyond the layer's first 64 GiB, which a descriptor cannot
-    /// address.
+    /// Returns the write that sets the bits at `place` in the newest layer. Returns `None` if
+    /// `place` lies beyond 64 GiB, which is too far for a descriptor to address.
     #[inline(always)]
     pub(super) fn to_layer(place: Place) -> Option<Self> {
         (place.pack() < TO_LAYER).then_some(Self::Layer(place))
@@ -55,9 +54,11 @@ impl Write {
 pub(super) struct Descriptor(pub(super) u128);
 
 impl Descriptor {
-    /// Returns the descriptor of the next change. If that change admits a key, `charged_ms` is its
-    /// time since the value was published. Returns `None` if this descriptor is closed, or if the
-    /// change's number or time does not fit into its bits.
+    /// Returns the descriptor of the next change, or `None` if this descriptor is closed or a field
+    /// would overflow.
+    ///
+    /// `charged_ms` is `Some` if the change admits a key. It holds the milliseconds since the value
+    /// was published.
     #[inline(always)]
     pub(super) fn next(self, write: Write, charged_ms: Option<u64>) -> Option<Self> {
         if self.is_closed() || self.number() == MAX_NUMBER || charged_ms > Some(MAX_MS) {
@@ -77,13 +78,15 @@ impl Descriptor {
         self.0 & CLOSED != 0
     }
 
-    /// Returns the number of this change, counted from 1, or 0 if the value has had no change.
+    /// Returns the sequence number of this change, from 1. Returns 0 if the value has had no
+    /// change.
     #[inline(always)]
     pub(super) fn number(self) -> u16 {
         (self.0 >> NUMBER_SHIFT) as u16 & MAX_NUMBER
     }
 
-    /// Returns the milliseconds from the value's publication to this change, if it admitted a key.
+    /// Returns when this change admitted a key, in milliseconds since the value was published.
+    /// Returns `None` if it admitted no key.
     pub(super) fn charged_ms(self) -> Option<u64> {
         (self.0 & CHARGED != 0).then_some((self.0 >> TIME_SHIFT) as u64 & MAX_MS)
     }
@@ -101,7 +104,7 @@ impl Descriptor {
 /// The sums of all finished changes to one value. A reader adds them to the value's own counts.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Finished {
-    /// The number of the last finished change, or 0 if there is none.
+    /// The sequence number of the last finished change, or 0 if there is none.
     pub(super) number: u16,
     /// The number of keys that the finished changes have recorded in the newest layer.
     pub(super) keys_in_layer: u16,

@@ -30,36 +30,37 @@ use crate::ring::Window;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
 use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
 
-/// The bytes reserved for a principal without its name and keys: its [`Published`] value, its
-/// [`Shared`], and the reference counts of three `Arc`s. This number must not grow, or an older
-/// snapshot would not fit into the memory limit under which it was taken.
+/// The bytes reserved for a principal, not counting its name and keys. This number must not grow,
+/// or an old snapshot might no longer fit into its memory limit.
 const PRINCIPAL_BYTES: u64 = 472;
-/// The bytes reserved for 64 prepaid keys. They suffice for an exact set, or for a table if
-/// `Config::layers` is at most 8. Like [`PRINCIPAL_BYTES`], this number must not grow.
+/// The bytes reserved for 64 prepaid keys. This number must not grow, or an old snapshot might no
+/// longer fit into its memory limit.
 const PREPAID_KEYS_BYTES: u64 = 976;
 
+// `PRINCIPAL_BYTES` covers the value, its `Shared`, and the reference counts of three `Arc`s.
 #[cfg(not(tollgate_loom))]
 const _: () =
     assert!((size_of::<Published>() + size_of::<Shared>()) as u64 + 3 * ARC_BYTES <= PRINCIPAL_BYTES);
 
 /// The handle of a principal: a number that a caller can keep, and pass in place of the name.
 ///
-/// A handle is valid until its principal has had no call for a window, and a sweep has dropped it.
-/// After that the handle is *stale*, and calls answer [`Decision::Stale`](crate::Decision::Stale).
+/// A sweep can drop a principal that has had no call for a window. Its handle is then *stale*, and
+/// calls with it answer [`Decision::Stale`](crate::Decision::Stale).
 ///
-/// The number holds the principal's slot and the slot's *generation*, which grows each time that
-/// the slot is reused. The generation has 17 bits at the default of 10,000 principals, and 11 bits
-/// at 1,000,000. The other bits number the slots, of which there can be twice `max_principals`.
+/// A stale handle can become valid again for another principal, but only after a very long time.
+/// The number consists of the principal's slot and a *generation*, which grows each time that the
+/// slot is reused. A principal holds its slot for at least a window. So a handle repeats only after
+/// 2^17 windows at the default `max_principals` of 10,000, and after 2^11 windows at 1,000,000.
+/// (The other bits number the slots, of which there can be twice `max_principals`.)
 ///
-/// A principal holds its slot for at least a window. So an old handle could only be mistaken for
-/// another principal's after it was unused for 2^17 or 2^11 windows. Races shorten that time: if
-/// several threads create the same principal at once, each uses up a generation.
+/// Races shorten that time: if several threads create the same principal at once, each uses up a
+/// generation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct PrincipalId(pub(crate) u32);
 
 impl PrincipalId {
-    /// The handle of the overflow principal. A name shares that principal if there is no slot or no
-    /// memory for its own. It has the default limits, and its handle is never stale.
+    /// The handle of the overflow principal, which is shared by all names that got no slot or no
+    /// memory for a principal of their own. It has the default limits, and is never stale.
     pub const OVERFLOW: Self = Self(u32::MAX);
 
     /// Returns the handle as a number.
@@ -82,8 +83,7 @@ pub(crate) const NO_KEY_LIMIT: u64 = u64::MAX;
 /// The memory reservation and the statistics that all values of one principal share.
 pub(crate) struct Shared {
     memory: NameMemory,
-    /// The slot's count of Known answers when this principal was created. Those belong to the
-    /// slot's earlier principals.
+    /// The number of Known answers that the slot had already counted for its earlier principals.
     known_before: u64,
     pub(crate) throttled: AtomicU64,
     pub(crate) re_recorded: AtomicU64,
@@ -112,8 +112,8 @@ impl CountedSources {
 /// One value of a principal: its keys, limits and counts at one moment.
 #[repr(C)] // what a known key reads comes first
 pub(crate) struct Principal {
-    /// The principal's name, which is the same in all its values. It is not in `shared`, because
-    /// each lookup by name compares it, and would take one more cache miss there.
+    /// The principal's name. It is stored here, and not in `shared`, to save a cache miss in each
+    /// lookup by name.
     pub(crate) name: Arc<str>,
     pub(crate) id: PrincipalId,
     /// The number of keys whose memory was reserved when the principal was created, at most 64.
@@ -122,22 +122,20 @@ pub(crate) struct Principal {
     pub(crate) quota_state: QuotaState,
     /// The number of live keys at which new keys are refused, or [`NO_KEY_LIMIT`].
     pub(crate) key_limit: u64,
-    /// The counts of the principal's sources. `None` until a call with a source brings a new key,
-    /// and while there is no memory for them.
+    /// The counts of the principal's sources, or `None` if they are not allocated. They are
+    /// allocated when a source first brings a new key, if there is memory.
     pub(crate) sources: Option<Arc<CountedSources>>,
-    /// The number of new keys that were admitted up to the publication of this value.
+    /// The number of keys that the principal had admitted when this value was published.
     pub(crate) admitted: u64,
     pub(crate) shared: Arc<Shared>,
 }
 
 impl Principal {
     /// Returns the number of prepaid keys for a new principal with this key limit, from 1 to 64.
-    ///
-    /// That is 64, the size of an exact set, unless the engine belongs to a
-    /// [`KeyLimiter`](crate::KeyLimiter). Such an engine has only tables, which can be smaller.
     pub(crate) fn prepaid_keys_for(key_limit: u64, config: &Config) -> u8 {
-        // A table must also suffice for the default limit, which applies if the principal's own
-        // limit is cleared.
+        // The result is 64, the size of an exact set, unless the engine belongs to a `KeyLimiter`.
+        // Such an engine has only tables, which can be smaller. A table must also suffice for the
+        // default limit, which applies if the principal's own limit is cleared.
         let configured = config.default_key_limit().filter(|_| config.has_only_tables);
         key_limit.max(configured.unwrap_or(NO_KEY_LIMIT)).clamp(1, EXACT_SET_CAPACITY as u64) as u8
     }
@@ -148,6 +146,7 @@ impl Principal {
         let keys = if config.has_only_tables {
             table::prepaid_table_bytes(prepaid_keys.into(), config.window())
         } else {
+            // Enough for an exact set, or for a table if `Config::layers` is at most 8.
             PREPAID_KEYS_BYTES
         };
         PRINCIPAL_BYTES + name.len() as u64 + samples + keys
@@ -193,11 +192,11 @@ impl Principal {
         sources.counts.count(source, self.quota_state.period_ms(window.window_ms), window.now_ms)
     }
 
-    /// Returns the part of the key limit that a source must leave free for other sources:
-    /// `min(its new keys per window, key_limit / 10)`. Returns 0 for a call without a source, and
-    /// for a source that has always been the only one.
+    /// Returns how many keys of the key limit a source must leave free for other sources. That is
+    /// as many as the source brings in a window, but at most a tenth of the limit.
     #[inline]
     fn headroom_for_others(&self, source_count: Option<f64>, window: Window) -> u64 {
+        // A call without a source leaves nothing free. Nor does the only source so far.
         let (Some(source_count), Some(sources)) = (source_count, &self.sources) else { return 0 };
         if sources.counts.seen() < 2 {
             return 0;
@@ -207,18 +206,18 @@ impl Principal {
         ((source_count * periods.max(1.0)) as u64).min(self.key_limit / 10)
     }
 
-    /// Returns whether the principal has a key limit, has seen exactly one source so far, and
-    /// `source` is another one. From then on, the first source must leave keys for others.
+    /// Returns whether `source` is new to a principal that has seen exactly one other source.
+    /// Always returns `false` without a key limit.
     fn is_second_source(&self, source: u64) -> bool {
         let is_second =
             |sources: &Arc<CountedSources>| sources.counts.seen() == 1 && !sources.counts.has_seen(source);
         self.has_key_limit() && self.sources.as_ref().is_some_and(is_second)
     }
 
-    /// Records the principal's second source, whose key was refused. From then on, the first source
-    /// must leave a part of the key limit free. Returns `None` and changes nothing if `source` is
-    /// not the second one, as when another call was faster.
+    /// Records that the principal has a second source, so that the first must leave a part of the
+    /// key limit free. Returns `None` and changes nothing if `source` is not a new second source.
     pub(crate) fn note_second_source(&mut self, source: u64) -> Option<()> {
+        // Another call may have been faster.
         if !self.is_second_source(source) {
             return None;
         }
@@ -235,12 +234,14 @@ impl Principal {
         }
     }
 
-    /// Returns the number of this principal's Known answers, given the count of its whole slot.
+    /// Returns the number of this principal's Known answers. `of_slot` is the slot's count, which
+    /// includes the slot's earlier principals.
     pub(crate) fn known(&self, of_slot: u64) -> u64 {
         of_slot.wrapping_sub(self.shared.known_before)
     }
 
-    /// Returns the principal's statistics. `known` is the count of Known answers of its whole slot.
+    /// Returns the principal's statistics. `known` is the slot's count of Known answers, which
+    /// includes the slot's earlier principals.
     pub(crate) fn stats(&self, known: u64, window: Window) -> Stats {
         let sources_bytes = if self.sources.is_some() { CountedSources::BYTES } else { 0 };
         let of_keys = self.keys.stats(window);

@@ -17,7 +17,8 @@ use crate::engine::keys::{Destination, Found, Lookup, Overfill};
 use crate::quota::state::{Payment, Refused};
 use crate::ring::{HashedKey, Window};
 
-/// What a call does with an unknown key. All operations renew a known key.
+/// The kind of a call. The kinds differ only in what they do with an unknown key: they all renew a
+/// known one.
 #[derive(Clone, Copy, PartialEq)]
 pub(crate) enum Operation {
     /// Admits and charges the key if the limits allow it, as `track` and `track_from` do.
@@ -28,24 +29,21 @@ pub(crate) enum Operation {
     Remember,
 }
 
-/// What a call has already tried in order to get memory for one key. Its next plan uses this, so
-/// that it does not ask for the same memory forever.
+/// What a call has already tried in order to get memory for one key. This keeps the call from
+/// asking for the same memory forever.
 #[derive(Default)]
 pub(crate) struct Attempt {
     /// How far the call may fill the newest layer beyond its capacity.
     pub(crate) overfill: Overfill,
-    /// Whether the call has found no memory for a page of the table. This is separate from
-    /// `overfill`, which is also set after a layer was added. If the principal gets a key limit
-    /// just then, the call must still ask for a page.
+    /// Whether the call has failed to get memory for a page of the table.
     pub(crate) has_no_page: bool,
     pub(crate) has_asked_for_source_counts: bool,
-    /// The number of back-off steps for which the call has waited while another thread adds a
-    /// layer.
+    /// How many times the call has paused to let another thread add a layer.
     pub(crate) wait_steps: u32,
 }
 
-/// What a principal lacks before a key can be planned. The call provides it with a separate swap,
-/// and then plans again.
+/// What a principal lacks before a call can plan its key. The call adds the missing part, and then
+/// plans again.
 #[derive(Clone, Copy)]
 pub(crate) enum Missing {
     /// A layer of the current period with free capacity.
@@ -54,8 +52,8 @@ pub(crate) enum Missing {
     Page,
     /// The counts of how many new keys each source has brought.
     SourceCounts,
-    /// A note that the principal has a second source: this one, whose key was refused. Once that is
-    /// noted, the first source must leave a part of the key limit to others.
+    /// The principal has not yet noted this source, its second, whose key is being refused. The
+    /// note makes the first source leave a part of the key limit free.
     SecondSource(u64),
 }
 
@@ -67,8 +65,8 @@ pub(crate) enum Plan {
     New,
     /// Refuse the new key, with this reason and this wait.
     Refuse(Refusal, Refused),
-    /// Set the key's bits in the newest layer. This renews a key, or records one for `remember`.
-    /// Nothing is charged, so the write needs no descriptor or swap.
+    /// Set the key's bits in the newest layer, to renew or `remember` the key. Nothing is charged,
+    /// so this needs no descriptor or swap.
     SetBits(Found),
     /// Record the key through the descriptor or with a swap, and charge it if it is newly admitted.
     Record(Record),
@@ -81,8 +79,8 @@ impl Plan {
     }
 }
 
-/// A planned change that records one key: where the key is stored so far (if anywhere), where it
-/// goes, and its charge.
+/// A plan to record one key. It says where the key was found, where it will be stored, and what it
+/// is charged.
 #[derive(Clone, Copy)]
 pub(crate) struct Record {
     key: u64,
@@ -96,20 +94,21 @@ pub(crate) struct Record {
 }
 
 impl Record {
-    /// Returns the write to a layer or the table that records the key. Returns `None` if the key
-    /// goes to the exact set, or is not stored for lack of memory. Also returns `None` for bits
-    /// beyond a layer's first 64 GiB, which a descriptor cannot address.
+    /// Returns the write that stores the key in a layer or the table. Returns `None` if the key
+    /// goes elsewhere, or if a descriptor cannot address its place.
     #[inline(always)]
     pub(super) fn write(&self) -> Option<Write> {
         match self.destination {
+            // A descriptor can address only the first 64 GiB of a layer.
             Destination::NewestLayer(place) => Write::to_layer(place),
             Destination::Table(word) => Some(Write::Table(word)),
+            // `Nowhere` means that the key is not stored, for lack of memory.
             Destination::Set | Destination::Nowhere => None,
         }
     }
 
-    /// Returns whether a descriptor can express this whole change. It can if the change only writes
-    /// the key, and at most takes a token from a token bucket.
+    /// Returns whether this change is small enough for a descriptor: it only writes the key, and
+    /// may take one token from a token bucket.
     #[inline(always)]
     pub(super) fn fits_into_descriptor(&self) -> bool {
         matches!(self.found, Found::Absent | Found::OlderInTable)
@@ -119,15 +118,16 @@ impl Record {
 }
 
 impl Principal {
-    /// Returns whether at least some changes to this principal can go through its descriptor. If
-    /// not, each change takes a swap.
+    /// Returns whether small changes to this principal can go through its descriptor. If not, every
+    /// change takes a swap.
     #[inline(always)]
     pub(super) fn can_use_descriptor(&self) -> bool {
         self.keys.table().is_some() || !(self.keys.ring.is_empty() || self.quota_state.is_windowed())
     }
 
-    /// Applies a planned change to this unpublished copy of the principal. It does not perform
-    /// `write`, which goes to shared memory and so must wait until the copy is published.
+    /// Applies `record` to this unpublished copy of the principal, except for its `write` to a
+    /// layer or the table. Other threads can see that memory, so the write must wait until the copy
+    /// is published.
     #[inline(always)]
     pub(crate) fn apply(&mut self, record: &Record, write: Write, window: Window) {
         if let Some(payment) = record.payment {
@@ -150,18 +150,18 @@ impl Principal {
     }
 }
 
-/// What a call must do to end a key, so that the key is no longer known.
+/// How `forget` removes a key from the principal.
 pub(crate) enum EndPlan {
-    /// The key cannot be ended: it is not live, or it is in a layer, which cannot remove one key.
+    /// The key cannot be removed: it is not live, or it is in a Bloom filter layer.
     Impossible,
     /// Remove the key from the exact set, with a swap.
     InSet,
-    /// Mark the key as ended in the table, with this write.
+    /// Mark the key as removed in the table, with this write.
     InTable(Write),
 }
 
 impl State<'_> {
-    /// Returns the plan for one key, or what the call must provide before there can be one.
+    /// Returns the plan for one key. An error says what the principal lacks, such as a new layer.
     #[inline(always)]
     pub(crate) fn plan(
         &self,
@@ -206,7 +206,8 @@ impl State<'_> {
         }))
     }
 
-    /// Returns the plan for a key that is recorded for free: one to renew, or one to `remember`.
+    /// Returns the plan for a key that is recorded without a charge, because it is renewed or
+    /// passed to `remember`.
     #[inline(always)]
     fn plan_without_charge(&self, lookup: &Lookup, attempt: &Attempt) -> Result<Plan, Missing> {
         let Lookup { key: HashedKey { key, .. }, found, .. } = *lookup;
@@ -224,7 +225,7 @@ impl State<'_> {
         })
     }
 
-    /// Returns where a key is to be recorded, or the layer or page that is missing for it.
+    /// Returns where to record a key. An error says that a new layer or page is needed first.
     #[inline(always)]
     fn destination(&self, lookup: &Lookup, attempt: &Attempt) -> Result<Destination, Missing> {
         let keys = &self.principal.keys;
@@ -232,6 +233,9 @@ impl State<'_> {
         if !is_in_table && !self.principal.has_key_limit() && !keys.has_small_table(self.window) {
             return self.set_or_layer(lookup.key, attempt.overfill).ok_or(Missing::Layer);
         }
+        // `attempt.overfill` cannot stand in for `has_no_page`, because it is also set after a
+        // layer was added. If the principal gets a key limit just then, the call must still ask for
+        // a page.
         match keys.word_to_record(lookup, self.window) {
             Some(word) => Ok(Destination::Table(word)),
             // The page of a live key can be copied without more memory, so an earlier failure to
@@ -242,8 +246,8 @@ impl State<'_> {
         }
     }
 
-    /// Returns where a key is to be recorded if it does not go to a table: in the exact set, in the
-    /// newest layer, or for lack of memory nowhere. Returns `None` if it needs a new layer.
+    /// Chooses between the exact set and the newest layer for a key. Returns `None` if the key
+    /// needs a new layer.
     #[inline(always)]
     fn set_or_layer(&self, key: HashedKey, overfill: Overfill) -> Option<Destination> {
         let keys = &self.principal.keys;
@@ -251,6 +255,7 @@ impl State<'_> {
             if keys.fits_in_set(key.key, self.window) {
                 return Some(Destination::Set);
             }
+            // If the call has already tried to add a layer, it gives up on storing the key.
             return (overfill == Overfill::Any).then_some(Destination::Nowhere);
         };
         let is_recent = self.window.is_recent(newest.start_ms);
@@ -264,7 +269,8 @@ impl State<'_> {
         takes_it.then(|| Destination::NewestLayer(newest.place_of(key.hash)))
     }
 
-    /// Returns how to end a key, or [`Missing::Page`] if the key's page must be copied first.
+    /// Returns the plan to remove a key. Returns [`Missing::Page`] if the key's page takes no more
+    /// writes, and must be replaced first.
     #[inline(always)]
     pub(crate) fn plan_end(&self, key: HashedKey) -> Result<EndPlan, Missing> {
         let keys = &self.principal.keys;

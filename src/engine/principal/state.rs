@@ -16,8 +16,7 @@ use crate::quota::state::{Payment, QuotaState, Refused};
 use crate::ring::{HashedKey, Layer, Window};
 use crate::sync::Arc;
 
-/// A principal's value together with the changes since its publication, at one time. A
-/// [`View`](super::View) derefs to this.
+/// A principal as it is at one moment: its published value, plus the small changes since then.
 #[derive(Clone, Copy)]
 pub(crate) struct State<'a> {
     pub(super) principal: &'a Principal,
@@ -26,8 +25,7 @@ pub(crate) struct State<'a> {
 }
 
 impl<'a> State<'a> {
-    /// Returns the state of an unpublished copy of a principal. Such a copy already includes all
-    /// changes.
+    /// Returns the state of an unpublished copy of a principal, which has no small changes to add.
     #[inline(always)]
     pub(crate) fn of_unpublished(principal: &'a Principal, window: Window) -> Self {
         Self { principal, finished: Finished::default(), window }
@@ -51,7 +49,8 @@ impl<'a> State<'a> {
         }
     }
 
-    /// Returns the principal's quota state, less the tokens that were spent since its publication.
+    /// Returns the principal's current quota state, which includes the tokens that the small
+    /// changes have spent.
     #[inline(always)]
     pub(crate) fn quota_state(&self) -> QuotaState {
         let mut quota_state = self.principal.quota_state.clone();
@@ -90,29 +89,30 @@ impl<'a> State<'a> {
 
     /// Returns whether a key is live at `window.now_ms`.
     ///
-    /// Either read `window.now_ms` before loading the value, or check
-    /// [`View::is_consistent`](super::View::is_consistent) afterwards. Otherwise a key may look
-    /// expired although a newer value has renewed it.
+    /// A newer value may have renewed a key that looks expired in this one. To rule that out, the
+    /// caller must read the time before it loads the value, or check
+    /// [`View::is_consistent`](super::View::is_consistent) afterwards.
     pub(crate) fn contains(&self, key: HashedKey, window: Window) -> bool {
         self.principal.keys.find(key, window).found != Found::Absent
     }
 
-    /// Returns how many keys at the start of `keys` are certainly recent.
+    /// Returns how many keys at the start of `keys` are recent. The result may be too low, but
+    /// never too high.
     #[inline]
     pub(crate) fn count_recent(&self, keys: &[u64], seed: u64) -> usize {
         self.principal.keys.count_recent(keys, seed, self.window)
     }
 
-    /// Returns what one new key would take from the quota, if both the quota and the key limit
-    /// admit it. Otherwise returns the reason for the refusal, and the wait. If both refuse, the
-    /// reason is the one with the longer wait.
+    /// Returns what one new key would take from the quota. If the quota or the key limit refuses
+    /// the key, returns the reason and the time to wait.
     #[inline(always)]
     pub(super) fn payment(&self, source: Option<u64>) -> Result<Payment, (Refusal, Refused)> {
         /// The time over which retries are spread after a refusal by the key limit. It can be
-        /// short: keys expire in batches, so many callers can be admitted at the same moment.
+        /// short, because keys expire in batches, which makes room for many callers at once.
         const SPREAD_MS: u64 = 1000;
         let source_count = source.map(|source| self.principal.source_count(source, self.window));
         let wait_ms = self.key_limit_wait_ms(source_count, 0);
+        // If both limits refuse, report the one with the longer wait.
         match self.principal.quota_state.payment(source_count, self.finished.spent, self.window.now_ms) {
             Ok(payment) if wait_ms == 0 => Ok(payment),
             Err(refused) if refused.wait_ms >= wait_ms => Err((Refusal::Quota, refused)),
@@ -121,10 +121,11 @@ impl<'a> State<'a> {
     }
 
     /// Returns why a new key would be refused now, or `None` if the quota and the key limit both
-    /// admit it. The reason is always [`Refusal::Overflow`] for the principal that names share when
-    /// they get none of their own.
+    /// admit it.
     pub(crate) fn refusal(&self, source: Option<u64>) -> Option<Refusal> {
         let (refusal, _) = self.payment(source).err()?;
+        // Names without a principal of their own share the overflow principal. Its refusals all
+        // have the same reason.
         Some(if self.principal.has_name() { refusal } else { Refusal::Overflow })
     }
 
@@ -137,8 +138,8 @@ impl<'a> State<'a> {
             .max(self.key_limit_wait_ms(source_count, ahead))
     }
 
-    /// Returns the milliseconds until enough keys have expired that the key limit admits a new key
-    /// after `ahead` others. Returns 0 without a key limit.
+    /// Returns the milliseconds until the key limit has room for `ahead + 1` new keys. Returns 0
+    /// without a key limit.
     #[inline(always)]
     fn key_limit_wait_ms(&self, source_count: Option<f64>, ahead: u32) -> u64 {
         let Some(key_limit) = self.key_limit() else { return 0 };

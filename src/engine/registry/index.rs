@@ -21,17 +21,17 @@ use crate::sync::{step, AtomicU32, AtomicU64};
 
 /// The average number of names in a bucket when there are `max_principals` names.
 const NAMES_PER_BUCKET: u32 = 4;
-/// The number of entries in a bucket. They fill two cache lines, of which a search seldom reads the
-/// second. A model checker gets fewer.
+/// The number of entries in a bucket, chosen so that a bucket fills two cache lines. A search
+/// seldom reads the second line. Loom's models use smaller buckets.
 const ENTRIES: usize = if cfg!(tollgate_loom) { 8 } else { 30 };
-/// The value of an unused entry. No used entry equals it, because no slot's number has all its bits
-/// set.
+/// The value of an unused entry. It cannot be mistaken for a used one, because a slot's number is
+/// never all ones.
 const EMPTY: u32 = u32::MAX;
 const NEXT_VERSION: u64 = 1 << 32;
 
 pub(super) struct Index {
     buckets: Box<[Bucket]>,
-    /// The mask of the bits of an entry that hold the slot's number.
+    /// The bit mask that extracts the slot's number from an entry.
     slot_mask: u32,
 }
 
@@ -41,8 +41,8 @@ struct Bucket {
     entries: [AtomicU32; ENTRIES],
 }
 
-/// A search for one name, in its bucket as that was when the search began. It iterates over the
-/// numbers of the slots that may hold the name.
+/// An iterator over the numbers of the slots that may hold one name. It visits the entries that
+/// were valid when the search began.
 pub(super) struct Search<'a> {
     bucket: &'a Bucket,
     members: u64,
@@ -59,10 +59,11 @@ impl Index {
         Self { buckets, slot_mask: (1 << slot_bits) - 1 }
     }
 
-    /// Starts a search for the name with this hash. The high half of the hash chooses the bucket,
-    /// and bits of the low half are compared with the entries.
+    /// Starts a search for the name with this hash.
     #[inline(always)]
     pub(super) fn search(&self, hash: u64) -> Search<'_> {
+        // The high half of the hash chooses the bucket. Bits of the low half are compared with the
+        // entries.
         let bucket = &self.buckets[(((hash >> 32) * self.buckets.len() as u64) >> 32) as usize];
         // Acquire: the search must see each member's entry, and the principal in its slot.
         let members = bucket.members.load(Acquire);

@@ -1,11 +1,11 @@
 //! Counts the calls that were answered Known, for each slot of the registry. Nearly every request
 //! causes this write, so it must be cheap.
 //!
-//! The counters are striped: a *row* has one counter for each slot, and a slot's count is the sum
-//! over all rows. Each of the first [`OWN_ROWS`] threads has an *own row*, in which it counts with
-//! a plain load and store. A locked instruction would cost as much as the rest of a lookup's
-//! arithmetic. All other threads use a few *shared rows*. So threads that ask about the same
-//! principal seldom write to the same cache line.
+//! The counters are striped, so that threads seldom write to the same cache line. A *row* has one
+//! counter for each slot, and a slot's count is the sum over all rows. Each of the first
+//! [`OWN_ROWS`] threads has an *own row*. It counts there with a plain load and store, because an
+//! atomic addition would cost as much as the rest of a lookup's arithmetic. All other threads use a
+//! few *shared rows*.
 //!
 //! Only its thread writes to an own row. When that thread ends, another one takes the row over,
 //! with release and acquire (`own_row` in src/sync.rs), so no count is lost.
@@ -38,9 +38,9 @@ impl KnownCounts {
         self.0[row][slot].fetch_add(known, Relaxed);
     }
 
-    /// Sets the count of an unused slot, when the engine is restored from a snapshot. `count` may
-    /// be as large as `u64::MAX`, which is why `of` and `total` use saturating additions.
+    /// Sets the count of an unused slot to a value from a snapshot.
     pub(crate) fn restore(&self, slot: usize, count: u64) {
+        // `count` may be as large as `u64::MAX`, which is why `of` and `total` saturate.
         if let Some(held) = self.0[OWN_ROWS].get(slot) {
             held.store(count, Relaxed);
         }

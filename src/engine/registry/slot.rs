@@ -21,15 +21,16 @@ pub(crate) struct Slot {
     pub(crate) principal: Swap<Published>,
     /// The engine's time of the principal's latest call.
     pub(crate) last_call_ms: AtomicU64,
-    /// The handle of the slot's latest principal. Its lowest bit is used for [`LISTED`]. Nothing is
-    /// lost: that bit is part of the slot's number, which never changes.
+    /// The handle of the slot's latest principal, with its lowest bit replaced by the [`LISTED`]
+    /// flag.
     handle: AtomicU32,
-    /// Whether a thread is adding a Bloom filter layer to the principal. This only keeps others
-    /// from doing the same work, so any value is safe.
+    /// Whether a thread is adding a Bloom filter layer to the principal. This is only a hint that
+    /// avoids duplicate work, so a wrong value is harmless.
     pub(crate) growing: AtomicBool,
-    /// Whether the principal's keys have ever taken more memory than it reserved when it was
-    /// created. If not, a sweep may skip it. The ordering is relaxed, because an old value only
-    /// delays a sweep.
+    /// Whether the principal's keys have ever outgrown the memory that was reserved at its
+    /// creation. A sweep uses this to skip small principals.
+    ///
+    /// Accesses are relaxed, because an outdated value only delays a sweep.
     pub(crate) has_grown: AtomicBool,
 }
 
@@ -60,12 +61,14 @@ impl Slot {
     pub(super) fn next_handle(&self, number: u32, slot_bits: u32) -> PrincipalId {
         let generation = (self.handle.load(Relaxed) >> slot_bits) + 1;
         let id = PrincipalId(generation << slot_bits | number);
+        // The flag can take the lowest bit, because that bit belongs to the slot's number. It is
+        // the same in all handles of this slot, so no comparison needs it.
         self.handle.store(id.0 & !LISTED, Relaxed);
         id
     }
 
-    /// Marks the principal as listed. Does nothing if the slot has a newer generation than the
-    /// handle.
+    /// Marks the principal as listed. Does nothing if the slot has been reused for another
+    /// principal.
     pub(crate) fn list(&self, id: PrincipalId) {
         let _ = self.handle.compare_exchange(id.0 & !LISTED, id.0 | LISTED, Release, Relaxed);
     }
@@ -77,8 +80,8 @@ impl Slot {
         self.handle.load(Acquire) == id.0 | LISTED
     }
 
-    /// Stores a new principal in the slot, or empties the slot. This overwrites any racing change,
-    /// so no caller may have the principal's handle yet.
+    /// Stores a new principal in the slot, or empties the slot. Call this only before the principal
+    /// is listed, because it would overwrite another thread's concurrent change.
     pub(crate) fn store(&self, principal: Option<Published>, last_call_ms: u64) {
         self.note_call(last_call_ms);
         self.has_grown.store(false, Relaxed);
