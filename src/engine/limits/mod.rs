@@ -326,7 +326,7 @@ impl Engine {
     pub(super) fn set_limits(&self, next: &mut Principal, limits: EffectiveLimits, window: Window) {
         next.key_limit = limits.key_limit;
         if let Some(table) = next.keys.table_mut() {
-            table.grow_to_limit(limits.key_limit, &self.budget, window);
+            table.grow_to_prepaid(limits.key_limit, &self.budget, window);
         }
         let config = self.config.limiter_config();
         let now_ms = window.now_ms;

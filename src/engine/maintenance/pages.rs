@@ -63,7 +63,7 @@ impl Engine {
                 return None;
             }
             let mut table = Table::empty(next.prepaid_keys.into(), window);
-            table.grow_to_limit(next.key_limit, &self.budget, window);
+            table.grow_to_prepaid(next.key_limit, &self.budget, window);
             next.keys.set_table(table, window);
             Some(())
         });

@@ -143,9 +143,9 @@ impl Table {
         self.resize_to(self.capacity.keys, window)
     }
 
-    /// Grows a small table toward `key_limit`, but to at most 64 keys. Does nothing if the memory
-    /// is not free.
-    pub(crate) fn grow_to_limit(&mut self, key_limit: u64, budget: &Budget, window: Window) {
+    /// Grows a small table to the capacity that a new principal with this `key_limit` starts with,
+    /// which is at most 64 keys. Does nothing if the memory is not free.
+    pub(crate) fn grow_to_prepaid(&mut self, key_limit: u64, budget: &Budget, window: Window) {
         // A principal that is created under this limit prepays for this many keys. One that was
         // created under a lower limit may have prepaid for fewer, and catches up here.
         let prepaid_keys = key_limit.min(EXACT_SET_CAPACITY as u64);
