@@ -194,8 +194,8 @@ public final class HeapBudget {
     }
 
     /**
-     * Stops the background thread. The budget still helps Kafka to write its last producer
-     * snapshots afterwards.
+     * Stops the background thread. Kafka can still write its last producer snapshots afterwards,
+     * including their packed entries.
      */
     synchronized void stop() {
         snapshots.stop();

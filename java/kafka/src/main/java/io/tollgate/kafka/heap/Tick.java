@@ -112,8 +112,8 @@ final class Tick {
 
     /**
      * Advances each log's idle clock, which tells how long its entries have been idle. It also
-     * drops expired charges and other outdated records. That takes each log's lock, so it runs only
-     * once per {@link Policy#sampleIntervalMs}.
+     * removes outdated bookkeeping about clients and logs. This method takes each log's lock, so it
+     * works only once per {@link Policy#sampleIntervalMs}.
      */
     private void sampleIfDue(Plan plan, long nowMs) {
         Policy policy = plan.policy();

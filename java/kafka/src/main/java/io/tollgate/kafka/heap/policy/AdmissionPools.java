@@ -99,9 +99,9 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
      * <p>That is normally the lifetime of such state: the time until an entry is idle, or until
      * Kafka ends a transaction or a transactional ID.
      *
-     * <p>There is one exception, because a transactional ID lives for days. While transaction state
-     * is small, its bytes come back as fast as those of entries. That is safe, because the broker
-     * can still free memory by evicting idle entries.
+     * <p>A transactional ID lives for days, so a pool would refill too slowly after handing those
+     * out. Until open transactions and IDs fill the heap budget, they therefore get the entries'
+     * shorter time. Evicting idle entries can make up for their memory.
      */
     long refillMs(Kind kind) {
         long ownMs = policy.windowMs(kind);

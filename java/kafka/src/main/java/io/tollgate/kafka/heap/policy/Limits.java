@@ -67,8 +67,9 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
     }
 
     /**
-     * Returns the thresholds that decide refusals. In a nearly full heap, refusals begin at the
-     * budget, and the headroom is at its minimum. Otherwise this method returns {@code this}.
+     * Returns the thresholds that decide refusals. That is {@code this}, unless the garbage
+     * collector reports a nearly full heap. Then it is a stricter copy, whose refusal threshold is
+     * the budget.
      */
     Limits forAdmission(UsageSnapshot usage) {
         return usage.isHeapNearlyFull() ? of(budget, 1, 0) : this;

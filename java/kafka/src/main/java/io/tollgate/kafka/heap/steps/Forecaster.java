@@ -28,8 +28,8 @@ public final class Forecaster {
     /** The value of {@code HeapLimitPercent} from which producer state counts as near its limit. */
     private static final int NEAR_PERCENT = 67;
     /**
-     * The time after startup whose growth does not count for daily growth rates, in milliseconds.
-     * Meanwhile replicas catch up, and the coordinator gets its partitions back.
+     * The warm-up time after startup, in milliseconds. Daily growth rates ignore it, because state
+     * also grows while replicas catch up and the coordinator gets its partitions back.
      */
     private static final long STARTUP_MS = 30 * 60_000;
 

@@ -138,8 +138,8 @@ public final class HeapDiagnostics {
 
     /**
      * Returns how much of this kind of state each topic holds: bytes for transactions, and the
-     * number of entries otherwise. In bytes, a leak's packed entries would look smaller than a
-     * healthy topic's unpacked ones.
+     * number of entries otherwise. Entries are not compared by size, because a leak's entries are
+     * packed, and would look harmless.
      */
     private Map<String, Long> amountByTopic(Kind kind) {
         Map<String, Long> amounts = new HashMap<>();
