@@ -5,8 +5,8 @@
 //! principal completely before it publishes it. The restore may have less memory than the saved
 //! keys need, so it hands out memory in this order:
 //!
-//! 1. Each principal gets a *slot*, its place in the registry, and the memory for its name.
-//! 2. Memory is set aside for the limits of names, which the host will set again.
+//! 1. Each principal gets a *slot*, one of the engine's limited places, and memory for its name.
+//! 2. Memory is set aside for the limits of single principals, which the host will set again.
 //! 3. The keys get memory in *parts*. A part is one Bloom filter *layer*, or a slice of the keys of
 //!    the same age in a hash *table* (keys/saved.rs). The newest keys of all principals come first,
 //!    and expired keys last.
@@ -43,13 +43,15 @@ struct SavedPrincipal<'a> {
     parts: usize,
 }
 
-/// The state of a restore, which makes one pass over the saved principals for each [`Group`].
+/// The state of a restore. It reads the saved principals up to twice: first to restore the live
+/// ones, and then the expired ones.
 struct Progress<'a> {
-    /// The group that the current pass restores.
+    /// Which principals are being restored now: the live ones or the expired ones.
     group: Group,
-    /// Whether the first pass has skipped an expired principal, so that a second pass is needed.
+    /// Whether an expired principal was skipped while the live ones were restored. If so, the saved
+    /// principals must be read a second time.
     has_skipped: bool,
-    /// The names that have been read so far, to detect duplicates.
+    /// The names of the principals that have been read so far, to detect duplicates.
     names: HashSet<&'a str>,
     restored: Restored,
 }
@@ -66,11 +68,11 @@ impl Engine {
     /// Creates an engine from a snapshot, and returns it with the counts of what was restored and
     /// what did not fit.
     ///
-    /// The engine uses the snapshot's seed, not the config's. `now_ms` must come from the same
+    /// The engine uses the snapshot's hash seed, not the config's. `now_ms` must come from the same
     /// clock as the times that the saved engine was given.
     ///
-    /// Set each name's quota and key limit again before you use the name. Its quota then allows as
-    /// many new keys as it would have without the restart.
+    /// Set each principal's quota and key limit again before you use the principal. Its quota then
+    /// allows as many new keys as it would have without the restart.
     ///
     /// # Errors
     /// Returns an error if the bytes are truncated or damaged, or have a format version that this
@@ -156,8 +158,8 @@ impl Engine {
         Some(progress.restored)
     }
 
-    /// Reads all saved principals, and returns those of `progress.group` that got a slot. Returns
-    /// `None` if the snapshot is invalid.
+    /// Reads all saved principals, and returns the live or the expired ones, as `progress.group`
+    /// says. Leaves out those that get no slot. Returns `None` if the snapshot is invalid.
     fn read_group<'a>(
         &self,
         reader: &mut Reader<'a>,
@@ -174,7 +176,7 @@ impl Engine {
     }
 
     /// Restores as many of the principals' keys as fit into the free memory, and then adds the
-    /// principals to the registry.
+    /// principals to the engine. Counts the kept and the dropped layers in `restored`.
     fn fill_and_insert(
         &mut self,
         mut principals: Vec<SavedPrincipal<'_>>,
@@ -221,7 +223,9 @@ impl Engine {
     }
 
     /// Reads one saved principal, and gives it a slot. Returns `None` if the snapshot is invalid,
-    /// and `Some(None)` if this pass does not restore the principal.
+    /// and `Some(None)` if the principal is skipped. That happens if it is live while the expired
+    /// ones are being restored or the reverse, if it repeats a name, or if it gets no slot or
+    /// memory.
     fn read_principal<'a>(
         &self,
         reader: &mut Reader<'a>,
@@ -275,8 +279,8 @@ impl Engine {
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
     ///
     /// Other calls may run meanwhile. A key that they admit may or may not be in the snapshot. The
-    /// host must keep the quotas and key limits of names itself, and set them again after a
-    /// restore. The bytes contain the engine's seed, so keep them secret.
+    /// host must keep the quotas and key limits of individual principals itself, and set them again
+    /// after a restore. The bytes contain the engine's hash seed, so keep them secret.
     ///
     /// # Panics
     /// Panics if the system has no memory for the bytes. [`try_snapshot`](Self::try_snapshot) does
@@ -349,8 +353,8 @@ fn distribute_memory(mut free_bytes: u64, principals: &mut [SavedPrincipal<'_>])
 /// Returns an upper estimate of the bytes that a restore allocates: the new engine, and the
 /// temporary lists.
 fn max_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
-    /// The estimated bytes of one principal during a restore, including its exact set of up to 64
-    /// keys, its [`SavedPrincipal`], and the headers of its layers.
+    /// The estimated bytes of one principal during a restore, including the up to 64 keys that it
+    /// stores without a layer or table, its [`SavedPrincipal`], and the headers of its layers.
     const BYTES_PER_PRINCIPAL: u64 = 4096;
     let length = reader.rest.len() as u64;
     let saved_principals = Head::read(&mut reader).and_then(|_| reader.numbers()).map_or(0, |[count]| count);

@@ -16,8 +16,8 @@ use crate::ring::Window;
 
 /// A principal's starting capacity is at most the largest layer's capacity divided by this number.
 const START_DIVISOR: u64 = 8;
-/// A caller's estimate of future keys gets a layer of at most the memory limit divided by this
-/// number. That is 64 KiB by default.
+/// A layer that is sized from a caller's estimate of future keys takes at most the memory limit
+/// divided by this number. That is 64 KiB by default.
 const EXPECTED_LAYER_DIVISOR: u64 = 1024;
 
 /// The rules that size the layers of all principals of one engine.
@@ -39,8 +39,8 @@ impl SharedGrowth {
     /// Plans a principal's next layer: returns the start time of its period, and its shape. Returns
     /// `None` if the current layer still has free capacity.
     ///
-    /// `per_hour` is the principal's quota, and `used` is the bytes that the whole engine has
-    /// reserved.
+    /// `per_hour` is the principal's quota of new keys, and `used` is the bytes of the memory limit
+    /// that the whole engine uses.
     pub(crate) fn next_layer(
         &self,
         keys: &Keys,
@@ -72,7 +72,8 @@ impl SharedGrowth {
     }
 
     /// Returns the shape of a period's first layer. The capacity starts at `min_keys`, and doubles
-    /// until it fits the traffic of the earlier periods.
+    /// until it fits the traffic of the earlier periods. `used` is the bytes of the memory limit
+    /// that the whole engine uses.
     fn first_layer(&self, sizing: &Sizing, keys: &Keys, min_keys: u64, used: u64, window: Window) -> Shape {
         let period_bytes = self.limit / (u64::from(self.periods) + 1);
         let shape_for = |needed: u64| {

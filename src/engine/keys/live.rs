@@ -1,8 +1,8 @@
 //! Counts a principal's *live* (unexpired) keys, and calculates when there will be fewer.
 //!
-//! A key counts once, in the store where it was last recorded: the exact set, the hash table, or a
-//! Bloom filter layer. A *cohort* is a group of keys that share a recording time, and so expire
-//! together.
+//! A key counts once, in the store where it was last recorded: the *exact set* of up to 64 keys,
+//! the hash table, or a Bloom filter layer. A *cohort* is a group of keys that share a recording
+//! time, and so expire together.
 //!
 //! While other threads move keys to newer layers, a key may count twice.
 
@@ -11,8 +11,8 @@ use crate::ring::{Cohort, Window};
 use crate::stats::Stats;
 
 impl Keys {
-    /// Calls `visit` with each live cohort that is not empty. A cohort is a layer, one period of
-    /// the table, or one key of the exact set.
+    /// Calls `visit` with each live cohort that is not empty. A cohort is a layer, the table's keys
+    /// with the same recording time, or one key of the exact set.
     #[inline(always)]
     fn for_each_cohort(&self, window: Window, mut visit: impl FnMut(Cohort)) {
         let mut visit = |recorded_ms, count| {

@@ -2,7 +2,8 @@
 //!
 //! The stores are an *exact set* of up to 64 keys, Bloom filter *layers*, and a hash *table*. Keys
 //! are *live* for one window. After that they are *recently expired* for one period, which is a
-//! fraction of the window. Layers and the exact set keep such keys for the statistic `ghost_hits`.
+//! fraction of the window. Layers and the exact set keep such keys, so that the statistic
+//! `ghost_hits` can count those that come back.
 
 use super::exact_set::ExactSet;
 use super::table::Table;
@@ -38,7 +39,8 @@ impl Keys {
             || set.as_ref().is_some_and(|set| !set.has_live_key(window))
     }
 
-    /// Drops the expired layers, the expired keys of the exact set, and an expired table.
+    /// Drops the expired layers, the expired keys of the exact set, and an expired table. Recently
+    /// expired layers stay, and so do such keys in the exact set of a principal without a table.
     pub(crate) fn drop_expired(&mut self, window: Window) {
         // Recently expired layers stay, and so do the recently expired keys of a lone exact set. An
         // exact set beside a table is dropped as soon as it has no live key.

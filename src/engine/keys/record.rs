@@ -2,8 +2,9 @@
 //! of a principal's keys that no other thread sees yet.
 //!
 //! There are three stores: the *exact set* of up to 64 keys, the Bloom filter *layers*, and the
-//! hash *table*, which a principal gets under a key limit. Keys and layers are *live* until they
-//! expire. A *pending* key is admitted to the newest layer, but its bits are not set yet.
+//! hash *table*, which a principal gets under a *key limit*, a cap on its live keys. Keys and
+//! layers are *live* until they expire. A *pending* key is admitted to the newest layer, but its
+//! bits are not set yet.
 
 use super::pending::Pending;
 use super::table::Word;
@@ -35,8 +36,9 @@ pub(crate) enum Overfill {
 }
 
 impl Keys {
-    /// Returns the write that would record a key in the table. Returns `None` if there is no table,
-    /// or if the table must first make space for the write.
+    /// Returns the position and the bits that would record a key in the table, without writing
+    /// them. Returns `None` if there is no table, or if the table must first make space for the
+    /// write.
     #[inline(always)]
     pub(crate) fn word_to_record(&self, lookup: &Lookup, window: Window) -> Option<Word> {
         self.table()?.word_to_record(lookup.key.hash, lookup.in_table, window)
@@ -69,7 +71,8 @@ impl Keys {
         }
     }
 
-    /// Adds a pending key, and counts it in the newest layer.
+    /// Adds a pending key, and counts it in the newest layer. `place` says which of the layer's
+    /// bits are to be set for the key.
     #[inline(always)]
     pub(crate) fn add_pending(&mut self, place: Place) {
         self.pending.get_or_insert_with(Pending::new).push(place);

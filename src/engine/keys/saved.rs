@@ -1,7 +1,8 @@
 //! Writes the keys of one principal into a snapshot, and restores them.
 //!
 //! The keys are stored in an *exact set* of up to 64, in Bloom filter *layers*, and in a hash
-//! *table*. They expire by *period*, which is a fraction of the window, and are *live* until then.
+//! *table*. A *period* is a fraction of the window. The keys that were last recorded in one period
+//! expire together, and are *live* until then.
 //!
 //! A restore always keeps the exact set. It also keeps a *prepaid* table: one that fits into the
 //! memory that its principal reserves at creation.
@@ -48,8 +49,10 @@ impl Keys {
 }
 
 impl<'a> SavedKeys<'a> {
-    /// Reads a principal's keys, or returns `None` if the bytes are invalid. For an old snapshot,
-    /// `prepaid_keys_for` chooses how many keys the principal reserves memory for.
+    /// Reads a principal's keys, or returns `None` if the bytes are invalid. A snapshot before
+    /// version 7 does not say for how many keys the principal reserves memory at creation.
+    /// `prepaid_keys_for` then gets the number of saved keys, or `u64::MAX` to ask for the maximum,
+    /// and returns the number to reserve for.
     pub(crate) fn read(
         reader: &mut Reader<'a>,
         head: Head,
@@ -90,14 +93,15 @@ impl<'a> SavedKeys<'a> {
         Some(Self { set, layers, table, part_bytes, live_slices, live_parts })
     }
 
-    /// Returns the number of saved layers and table periods, which a restore reports together as
-    /// layers.
+    /// Returns the number of saved layers, plus the number of periods in the saved table unless it
+    /// is prepaid. The result of a restore counts both as layers.
     pub(crate) fn layers(&self) -> usize {
         // Expired ones count too. A prepaid table is not divided into parts, and adds nothing.
         self.layers.len() + if self.table.is_prepaid() { 0 } else { self.table.starts_ms.len() }
     }
 
-    /// Returns the number of layers and whole table periods in the first `parts` parts.
+    /// Returns the number of layers among the first `parts` parts, plus the number of periods whose
+    /// slices are all among them.
     pub(crate) fn layers_in(&self, parts: usize) -> usize {
         let slices = parts.min(self.live_slices);
         slices / SLICES_PER_PERIOD + (parts - slices)

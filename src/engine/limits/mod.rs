@@ -54,7 +54,8 @@ pub(super) struct EffectiveLimits {
 #[derive(Clone)]
 struct NameEntry {
     limits: OwnLimits,
-    /// The reservation for this entry. When the name's limits change, the new entry shares it.
+    /// This entry's share of the engine's memory and of the allowed number of entries. When the
+    /// name's limits change, the new entry keeps the same reservation.
     reservation: Arc<NameReservation>,
 }
 
@@ -71,13 +72,13 @@ pub(super) struct Limits {
     /// The own limits of each name that has any. An entry stays when the name's principal is
     /// dropped.
     own: NameMap<NameEntry>,
-    /// Counts the names that have their own limits, up to `max_principals`. This budget's unit is
-    /// names, not bytes.
+    /// Counts the names that have their own limits, up to the setting `max_principals`. This
+    /// `Budget` counts names, not bytes.
     name_count: Budget,
     /// The change counter: the number of times that any limit was set or cleared.
     changes: AtomicU64,
-    /// Memory that is set aside after a restore from a snapshot. A snapshot omits the own limits of
-    /// names, so the host needs this memory to set them again.
+    /// Memory that was set aside when this engine was loaded from a snapshot. A snapshot omits the
+    /// own limits of names, so the host needs this memory to set them again.
     pub(super) reserved: Option<ReservedForLimits>,
 }
 
@@ -93,8 +94,10 @@ impl Limits {
         }
     }
 
-    /// Returns the bytes that the next restore must set aside for the own limits of names.
-    /// `last_call_ms` is the last time that any principal was used.
+    /// Returns the bytes that an engine which loads a snapshot of this one must set aside, so that
+    /// the host can set the own limits of names again. These are the bytes that those limits take
+    /// now. The unexpired bytes of `reserved` count too, but only if no principal was used after
+    /// they were set aside: `last_call_ms` is the time of the latest use.
     pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
         // Besides the bytes in use, an engine that has been idle since its own restore passes on
         // the bytes that are still set aside.
@@ -120,7 +123,8 @@ impl Limits {
         }
     }
 
-    /// Returns the change counter. Call this before reading the limits for a new principal.
+    /// Returns the change counter. Call this before reading the limits for a new principal, and
+    /// pass the result to `Engine::list`, which detects a change in between.
     pub(super) fn changes(&self) -> u64 {
         // Acquire: the limits that the caller reads next include every counted change.
         self.changes.load(Acquire)
@@ -223,7 +227,7 @@ impl Engine {
     }
 
     /// Returns the key limit that applies to a principal. Returns `None` if there is no limit, or
-    /// the principal of this handle has been dropped.
+    /// the engine has dropped the principal.
     #[must_use]
     pub fn key_limit(&self, id: PrincipalId) -> Option<u64> {
         self.view(id, |view| view.key_limit())?

@@ -1,9 +1,10 @@
-//! The memory that a restore sets aside for the quotas and key limits of individual names.
+//! The memory that a *restore*, which creates an engine from a saved snapshot, sets aside for the
+//! limits of individual principals: their quotas, and their caps on the number of keys.
 //!
 //! A snapshot does not hold those limits. The *host*, the program that calls the engine, sets them
 //! again after the restore, and that must succeed even if the restored keys fill the memory.
 //!
-//! Each name whose limits are set takes its bytes from this reservation. The host may never set
+//! Setting a principal's limits takes their bytes from this reservation. The host may never set
 //! them all, so the rest expires one window after the restore.
 
 use crate::memory::NameMemory;
@@ -17,8 +18,9 @@ pub(in crate::engine) struct ReservedForLimits {
 }
 
 impl ReservedForLimits {
-    /// Returns the unused bytes that a snapshot passes on to the next restore. Returns 0 once the
-    /// reservation has expired, or `last_call_ms` shows a call after the restore.
+    /// Returns the bytes that are still set aside, for a snapshot to pass on to the next restore.
+    /// Returns 0 if the reservation has expired, or if any principal was used after the restore:
+    /// `last_call_ms` is the time of the latest use.
     pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
         // A snapshot has no field for the expiry time, so each restore keeps the bytes for a whole
         // new window. If every snapshot passed them on, frequent restarts would keep them for ever.

@@ -2,7 +2,7 @@
 //!
 //! A table's *capacity* has two numbers: how many live (unexpired) keys the table may hold, and the
 //! bytes that are reserved for them. A table that gets no more memory stays at its capacity, as if
-//! that were its key limit.
+//! that were its *key limit*: the configured maximum of live keys.
 //!
 //! The keys are stored in *pages*, each for one range of *fingerprints* (hashes of keys). All pages
 //! share the capacity, so removing a key from one page makes space in any other. Keys spread
@@ -24,8 +24,8 @@ use crate::sync::Arc;
 /// The number of live keys at which a rebuild splits a page, if the capacity has enough bytes.
 #[cfg(not(tollgate_loom))]
 pub(super) const MAX_PAGE_KEYS: u64 = 4096;
-/// The number of live keys at which a rebuild splits a page. It is small under a model checker, so
-/// that calls race with a split.
+/// The number of live keys at which a rebuild splits a page. It is small under the model checker
+/// loom, so that calls race with a split.
 #[cfg(tollgate_loom)]
 pub(super) const MAX_PAGE_KEYS: u64 = 12;
 /// The smallest capacity, in keys, to which a table grows or shrinks. Only a lower key limit makes
@@ -172,8 +172,9 @@ impl Table {
         Some(())
     }
 
-    /// Returns the table's reservation, which the caller adjusts after it has applied `resize`.
-    /// Returns `None` if the table has only ever needed its prepaid bytes.
+    /// Returns the table's reservation of memory. After the caller has applied `resize`, it adds
+    /// the extra bytes to this reservation, or releases the freed ones. Returns `None` if the table
+    /// has only ever needed its prepaid bytes.
     pub(crate) fn memory(&mut self, resize: Resize, budget: &Budget) -> Option<Arc<Reservation>> {
         // The table outgrows its prepaid bytes, so create an empty reservation to add to.
         if self.memory.is_none() && resize.extra_bytes > 0 {
@@ -183,7 +184,7 @@ impl Table {
     }
 
     /// Plans a large and a small way to grow the table. The caller takes the small one if it must
-    /// first free memory by eviction.
+    /// first evict something to free the memory.
     pub(super) fn growth_steps(&self, key_limit: u64, window: Window) -> [Resize; 2] {
         let spare = self.add_spare_bytes(window);
         if spare.extra_bytes > 0 {
@@ -207,8 +208,9 @@ impl Table {
         is_half_empty.then(|| self.resize_to((live + live / 3).max(MIN_KEYS), window))
     }
 
-    /// Returns the page for `fingerprint`, for the caller to rebuild it smaller. Returns `None` if
-    /// the table is not shrinking.
+    /// Returns the page that covers `fingerprint`, so that the caller can rebuild it smaller.
+    /// Returns `None` unless the capacity has more bytes than its number of keys needs, as after
+    /// `begin_shrink`.
     pub(crate) fn page_to_shrink(&self, fingerprint: u64) -> Option<Arc<page::Page>> {
         // `begin_shrink` has lowered `capacity.keys`, and left more bytes than those keys need.
         let is_shrinking = Capacity::new(self.capacity.keys, self.pages.count).bytes < self.capacity.bytes;

@@ -1,8 +1,8 @@
 //! Numbers the periods of a table, and counts the keys that were last recorded in each.
 //!
 //! A *period* is a fraction of the window. It is *live* for one window from its start, and then
-//! *expires* with its keys. A table's periods follow each other without a gap, on a [`Grid`]. So
-//! the time alone determines the current period.
+//! *expires* with its keys. A table's periods follow each other without a gap, on a *grid* of equal
+//! steps ([`Grid`]). So the time alone determines the current period.
 //!
 //! The *counters* form a ring buffer, in which a new period reuses the counter of an expired one.
 //! Each counter is one atomic word, which stores its period relative to `Counts::base`:
@@ -80,8 +80,9 @@ pub(super) struct Counts {
 }
 
 impl Counts {
-    /// Creates counters for the periods in `ring`, from pairs of a period and a number of keys.
-    /// Adds up the pairs of the same period, and ignores periods outside `ring`.
+    /// Creates one counter for each period in the range `ring`. `counts` yields pairs of a period
+    /// and a number of keys. Adds up the pairs of the same period, and ignores periods outside
+    /// `ring`.
     pub(super) fn new(ring: Range<u64>, counts: impl Iterator<Item = (u64, u64)>) -> Self {
         let new = Self { base: ring.start - 1, words: ring.clone().map(|_| AtomicU64::new(0)).collect() };
         for (period, keys) in counts.filter(|(period, _)| ring.contains(period)) {

@@ -71,7 +71,8 @@ impl SavedPage<'_> {
 
 impl Table {
     /// Writes a table's capacity, live periods and live keys. A missing or expired table is written
-    /// with no periods and no keys.
+    /// with no periods and no keys. Also writes `prepaid_keys`, the number of keys for which the
+    /// principal reserves memory at its creation.
     pub(crate) fn write(table: Option<&Self>, writer: &mut Writer, prepaid_keys: u8, window: Window) {
         writer.numbers([prepaid_keys.into()]);
         writer.numbers(table.map_or([0, 0], |table| [table.capacity.keys, table.capacity.bytes]));
@@ -136,7 +137,7 @@ impl<'a> SavedTable<'a> {
         }
     }
 
-    /// Plans the resize that gives the restored `table` its saved capacity back. Until then, the
+    /// Plans the change that gives the restored `table` its saved capacity back. Until then, the
     /// table has only the capacity that its keys need.
     pub(crate) fn resize_to_saved(&self, table: &Table, window: Window) -> Resize {
         // An old snapshot holds no capacity, so add only the spare bytes that any table has.
@@ -159,8 +160,8 @@ impl<'a> SavedTable<'a> {
             * SLICES_PER_PERIOD
     }
 
-    /// Returns the bytes that each live slice adds to the table's reservation. Restoring the newest
-    /// `n` slices takes the sum of the first `n` numbers.
+    /// Returns the bytes that each live slice adds to the memory that the table must reserve.
+    /// Restoring the newest `n` slices takes the sum of the first `n` numbers.
     pub(crate) fn slice_bytes(&self, window: Window) -> Vec<u64> {
         let mut buckets = vec![0; self.live_slices(window)];
         for page in &self.pages {
