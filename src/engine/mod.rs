@@ -13,8 +13,9 @@
 //!   principal of their own share the *overflow principal*.
 //! - A *handle* ([`PrincipalId`]) is the number of a principal. It is *stale* once that principal
 //!   has been dropped. The registry keeps each principal in a *slot*.
-//! - A key is remembered for a *window*, which is cut into *layer periods*. Each Bloom filter
-//!   *layer* takes the keys of one period.
+//! - A key is remembered, or *active*, for a *window*, which is cut into *layer periods*. Each
+//!   Bloom filter *layer* takes the keys of one period. A *key limit* is the maximum number of a
+//!   principal's active keys.
 //! - A [`Principal`] is an immutable *value*, and a *swap* replaces it by a changed copy. Threads
 //!   read and change a principal through a [`View`] (principal/view.rs).
 //! - Limits may change while a principal is being created. So callers get its handle only once it
@@ -93,8 +94,8 @@ pub struct Engine {
     refused_for_memory: AtomicU64,
     /// The summed counters of all dropped principals, which stay in [`Engine::totals`].
     dropped_counts: CumulativeCounts,
-    /// The number of Known answers that a [`Pinned`] reported only after their principal was
-    /// dropped.
+    /// The number of Known answers that belong to no principal's statistics. A [`Pinned`] reports
+    /// its answers late, and adds them here if its principal has been dropped by then.
     known_of_dropped: AtomicU64,
     /// The highest value that [`Engine::totals`] has returned for each counter. It keeps the
     /// reported counters from falling.

@@ -1,4 +1,5 @@
-//! Calculates the memory that an engine needs so that each principal can reach its key limit.
+//! Calculates the memory that an engine needs so that each principal can reach its *key limit*: the
+//! maximum number of its *active* keys, which are those that the engine remembers.
 
 use super::keys::table;
 use super::principal::Principal;

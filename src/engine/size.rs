@@ -1,7 +1,7 @@
 //! Calculates how much memory a principal's filter will take.
 //!
-//! A filter consists of Bloom filter *layers*. It has one live layer for each period of the window,
-//! and [`Config::layers`] is the number of those periods.
+//! A filter consists of Bloom filter *layers*. The window is cut into [`Config::layers`] periods,
+//! and each layer takes the keys of one period. A layer is *live* until its keys expire.
 
 use crate::config::Config;
 use crate::ring::shape::{rate_of_load, Sizing};

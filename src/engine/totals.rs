@@ -36,7 +36,7 @@ fn add(sum: &mut Stats, one: &Stats) {
 }
 
 impl Engine {
-    /// Returns the statistics of one principal, or `None` for a stale handle.
+    /// Returns the statistics of one principal, or `None` if it has been dropped.
     #[must_use]
     pub fn stats(&self, id: PrincipalId, now_ms: u64) -> Option<Stats> {
         let known = self.registry.slot(id)?.known();
@@ -84,14 +84,14 @@ impl Engine {
     }
 
     /// Returns how often a new key was refused only because the memory was full. That happens only
-    /// to principals with a key limit.
+    /// to principals that have a limit on the number of their keys.
     #[must_use]
     pub fn refused_for_memory(&self) -> u64 {
         self.refused_for_memory.load(Relaxed)
     }
 
     /// Adds the counters of a dropped principal to the engine's totals. Call it after the principal
-    /// has been removed from its slot.
+    /// has been removed from the registry, or `totals` could count it twice.
     pub(super) fn keep_counts_of_dropped(&self, principal: &Principal, window: Window) {
         let mut stats = principal.stats(0, window);
         for (dropped, last) in self.dropped_counts.iter().zip(cumulative_counts(&mut stats)) {

@@ -120,7 +120,8 @@ impl Counts {
     }
 }
 
-/// Carries out [`Plan::SetBits`]: records a key in the newest Bloom filter layer.
+/// Carries out [`Plan::SetBits`]: records a key in the newest Bloom filter layer. `found` says
+/// where the key was before, so that an older layer can count it as moved out.
 #[inline(always)]
 pub(super) fn set_bits(state: &State<'_>, key: HashedKey, found: Found) {
     // No sweep can drop the principal during this write, so the write need not be published. The

@@ -7,8 +7,8 @@
 //! recent keys at the start of a group. The remaining keys are recorded with one *swap*, which
 //! replaces the principal by a changed copy. That copy carries a list of these *pending* keys.
 //!
-//! A principal with a key limit stores its keys in a hash *table*. Recording a key there needs no
-//! swap, so such keys are decided one by one.
+//! A principal with a *key limit* (a maximum number of known keys) stores its keys in a hash
+//! *table*. Recording a key there needs no swap, so such keys are decided one by one.
 
 use super::call::{set_bits, Call, Counts};
 use crate::decision::Decision;
@@ -116,7 +116,8 @@ impl Engine {
     }
 
     /// Decides about the keys of a group that the fast path has not answered. Sets `has_recorded`
-    /// if the principal may now have a list of pending keys, which the caller must drop.
+    /// if the principal may now have a list of pending keys. The caller must then remove that list,
+    /// because the memory limit does not count it.
     #[inline(never)]
     fn decide_rest(&self, call: Call<'_>, keys: &[u64], decisions: &mut [Decision], has_recorded: &mut bool) {
         let hashed = &mut [HashedKey::default(); GROUP][..keys.len()];
@@ -143,8 +144,8 @@ impl Engine {
         }
     }
 
-    /// Decides about as many of the first keys as one swap can cover, and returns their number.
-    /// After 0, the caller must decide the first key alone.
+    /// Decides about as many of the first keys as one swap can cover, and returns their number. If
+    /// it returns 0, the caller must pass the first key to `decide` instead.
     ///
     /// Sets `has_recorded` if the principal may now have a list of pending keys.
     #[inline(always)]

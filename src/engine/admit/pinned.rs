@@ -12,7 +12,8 @@ use crate::engine::principal::{Loaded, Operation, PrincipalId};
 use crate::engine::Engine;
 use crate::sync::Ordering::Relaxed;
 
-/// A principal that stays loaded for the keys of one request. [`Engine::pin`] creates it.
+/// A principal that is looked up once, and then decides about the keys of one request.
+/// [`Engine::pin`] creates it.
 ///
 /// Its methods work like those of the engine, with the `now_ms` that was passed to `pin`. They
 /// answer known keys about twice as fast. There are two differences:
@@ -27,8 +28,8 @@ use crate::sync::Ordering::Relaxed;
 #[must_use]
 pub struct Pinned<'a> {
     engine: &'a Engine,
-    /// The arguments that all keys share. `None` if the `PrincipalId` points to no slot of the
-    /// engine's registry.
+    /// The arguments that all keys share. `None` if the `PrincipalId` is out of range for this
+    /// engine.
     call: Option<Call<'a>>,
     /// The value that is kept loaded, or `None` if the engine has dropped the principal.
     loaded: Option<Loaded>,

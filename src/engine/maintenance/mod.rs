@@ -69,7 +69,8 @@ pub(crate) enum AddLayerResult {
 
 impl Engine {
     /// Tries to add a layer to a principal, or waits briefly if another thread is adding one.
-    /// Afterwards the caller must retry its key with the updated `attempt`.
+    /// Afterwards the caller must retry its key with the updated `attempt`, which counts the waits
+    /// and says how far the newest layer may now be filled beyond its capacity.
     #[cold]
     pub(crate) fn provide_layer(&self, slot: &Slot, id: PrincipalId, window: Window, attempt: &mut Attempt) {
         // If each thread made a layer, they would evict for memory that nobody needs. But the

@@ -1,9 +1,10 @@
 //! Finds memory for tables, and publishes their new pages. src/engine/keys/table builds them.
 //!
-//! A principal with a key limit stores its keys in a hash *table*, which consists of *pages*. Each
-//! page holds one range of *fingerprints*, which are the keys' hashes. A table grows and shrinks by
-//! *rebuilding* one page: a copy with only the live keys replaces it. A *swap* publishes the copy,
-//! by replacing the whole principal. A table has *expired* once all its keys have.
+//! A key is *live* until it expires or is removed. A principal with a *key limit* (a maximum number
+//! of live keys) stores its keys in a hash *table*, which consists of *pages*. Each page holds one
+//! range of *fingerprints*, which are the keys' hashes. A table grows and shrinks by *rebuilding*
+//! one page: a copy with only the live keys replaces it. A *swap* publishes the copy, by replacing
+//! the whole principal. A table has *expired* once all its keys have.
 //!
 //! A page is *sealed* before it is copied, and takes no write from then on. So other calls cannot
 //! invalidate the copy. A call that must write to a sealed page does not wait: it makes the copy
@@ -19,7 +20,8 @@ use crate::sync::Arc;
 
 impl Engine {
     /// Creates the principal's table or rebuilds one page, so that `key` can be written. Does
-    /// nothing if `is_missing` says that the page is no longer needed.
+    /// nothing if `is_missing` returns `false` for the principal's latest state, which means that
+    /// the caller no longer needs a page.
     ///
     /// Returns `false` if there is no memory. After either result, the caller must retry its key.
     #[cold]

@@ -1,5 +1,5 @@
-//! Remembers a memory *shortage*: a call has evicted layers, waited for their memory, and still not
-//! got enough. Later calls then do not repeat that search and wait.
+//! Remembers a memory *shortage*: a call has evicted Bloom filter layers, waited for their memory,
+//! and still not got enough. Later calls then do not repeat that search and wait.
 //!
 //! A shortage is only a hint, so all orderings are relaxed. At worst, a call that reads an outdated
 //! value evicts needlessly, or goes without memory that has just become free.
@@ -10,7 +10,7 @@ use crate::sync::{AtomicU64, Ordering::Relaxed};
 const SEARCH_AGAIN_AFTER_MS: u64 = 1000;
 const NEVER: u64 = u64::MAX;
 
-/// The engine's time of the last shortage, or [`NEVER`] if there was none or it has ended.
+/// The time of the last shortage in milliseconds, or [`NEVER`] if there was none or it has ended.
 pub(crate) struct Shortage(AtomicU64);
 
 impl Shortage {
@@ -30,12 +30,12 @@ impl Shortage {
         }
     }
 
-    /// Returns whether a shortage was noted, however long ago, and has not ended.
+    /// Returns whether a shortage began, however long ago, and has not ended.
     pub(crate) fn is_noted(&self) -> bool {
         self.0.load(Relaxed) != NEVER
     }
 
-    /// Returns whether a shortage was noted within the last second, and has not ended.
+    /// Returns whether a call ran into a shortage within the last second, and it has not ended.
     pub(crate) fn is_fresh(&self, now_ms: u64) -> bool {
         let noted_ms = self.0.load(Relaxed);
         noted_ms != NEVER && now_ms.saturating_sub(noted_ms) < SEARCH_AGAIN_AFTER_MS

@@ -59,7 +59,7 @@ impl Engine {
         cursor.is_multiple_of(CURSORS_PER_SLOT)
     }
 
-    /// Returns the handle of a slot's principal, or `None` if the sweep can skip this slot.
+    /// Returns the ID of a slot's principal, or `None` if the sweep can skip this slot.
     fn principal_to_sweep(&self, slot: &Slot) -> Option<PrincipalId> {
         // In a `KeyLimiter`, a principal whose keys never outgrew its first reservation has nothing
         // to free until it is idle. The slot alone shows that. Among many small principals, not
@@ -81,8 +81,8 @@ impl Engine {
         }
     }
 
-    /// Drops a principal's expired parts. Returns the number of dropped layers, or `None` for a
-    /// stale handle.
+    /// Drops a principal's expired parts. Returns the number of dropped layers, or `None` if the
+    /// principal no longer exists.
     pub(crate) fn drop_expired_parts(&self, id: PrincipalId) -> Option<u32> {
         self.change(id, |next, window| {
             let layers = next.keys.ring.expired(window) as u32;

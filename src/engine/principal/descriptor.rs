@@ -31,8 +31,8 @@ const TO_LAYER: u128 = 1 << 78;
 /// are written in place, because all values of the principal share them.
 #[derive(Clone, Copy)]
 pub(crate) enum Write {
-    /// Sets the Bloom filter bits of all keys that `track_many` has left *pending* in the value.
-    /// Usually no key is pending, and then this writes nothing.
+    /// Sets the Bloom filter bits of the *pending* keys: those that `track_many` has listed in the
+    /// value, to write them all in one change. Usually there are none, and this writes nothing.
     Pending,
     /// Sets the bits of one key in the newest layer.
     Layer(Place),
@@ -41,8 +41,8 @@ pub(crate) enum Write {
 }
 
 impl Write {
-    /// Returns the write that sets the bits at `place` in the newest layer. Returns `None` if
-    /// `place` lies beyond 64 GiB, which is too far for a descriptor to address.
+    /// Returns the write that sets one key's bits, which are at `place` in the newest layer.
+    /// Returns `None` if `place` lies beyond 64 GiB, which is too far for a descriptor to address.
     #[inline(always)]
     pub(super) fn to_layer(place: Place) -> Option<Self> {
         (place.pack() < TO_LAYER).then_some(Self::Layer(place))

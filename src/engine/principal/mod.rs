@@ -2,8 +2,8 @@
 //! new keys.
 //!
 //! A [`Principal`] is a plain *value*: the principal at one moment. To change it, a thread
-//! publishes a changed copy, or a descriptor of the change (view.rs). Counters that are only
-//! reported are in [`Shared`], which all values of a principal share.
+//! publishes a changed copy, or one atomic word that describes the change (view.rs). Counters that
+//! are only reported are in [`Shared`], which all values of a principal share.
 //!
 //! - A *slot* of the registry holds one principal at a time. It counts the Known answers of all
 //!   principals that it has ever held.
@@ -44,8 +44,8 @@ const _: () =
 
 /// The handle of a principal: a number that a caller can keep, and pass in place of the name.
 ///
-/// A sweep can drop a principal that has had no call for a window. Its handle is then *stale*, and
-/// calls with it answer [`Decision::Stale`](crate::Decision::Stale).
+/// `Engine::sweep` can drop a principal that has had no call for a window. Its handle is then
+/// *stale*, and calls with it answer [`Decision::Stale`](crate::Decision::Stale).
 ///
 /// A stale handle can become valid again for another principal, but only after a very long time.
 /// The number consists of the principal's slot and a *generation*, which grows each time that the
@@ -259,7 +259,8 @@ impl Principal {
         }
     }
 
-    /// Returns whether the principal has a name. Only the overflow principal has none.
+    /// Returns whether the principal has a name. Only `PrincipalId::OVERFLOW` has none: it is
+    /// shared by all names that got no principal of their own.
     pub(crate) fn has_name(&self) -> bool {
         self.id != PrincipalId::OVERFLOW
     }

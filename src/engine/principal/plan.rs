@@ -6,8 +6,10 @@
 //!
 //! A principal stores its keys in an *exact set* of up to 64, in Bloom filter *layers*, or under a
 //! key limit in a hash *table*, which consists of *pages*. A key is *live* for a window after it
-//! was recorded. To *renew* it, a call records it again, once in each layer period. A new key is
-//! *charged* one token of the quota. A *source* is one of the callers that share a principal.
+//! was recorded. To *renew* it, a call records it again, once in each *period*: the fraction of the
+//! window that one layer covers. A new key is *charged* one token of the quota. The *key limit* is
+//! the maximum number of live keys. A *source* is one of the callers that share a principal, and a
+//! 64-bit number identifies it.
 
 use super::descriptor::Write;
 use super::state::State;
@@ -52,8 +54,9 @@ pub(crate) enum Missing {
     Page,
     /// The counts of how many new keys each source has brought.
     SourceCounts,
-    /// The principal has not yet noted this source, its second, whose key is being refused. The
-    /// note makes the first source leave a part of the key limit free.
+    /// An entry for a second source in the principal's list of sources. The `u64` identifies that
+    /// source, whose key is about to be refused. A lone source may fill the whole key limit, but
+    /// once there are two, each must leave a part of the limit free.
     SecondSource(u64),
 }
 
@@ -63,10 +66,10 @@ pub(crate) enum Plan {
     Known,
     /// Answer that the key is new, and write nothing. Only [`Operation::Touch`] has this plan.
     New,
-    /// Refuse the new key, with this reason and this wait.
+    /// Refuse the new key. Holds the reason, and the time to wait before a retry.
     Refuse(Refusal, Refused),
     /// Set the key's bits in the newest layer, to renew or `remember` the key. Nothing is charged,
-    /// so this needs no descriptor or swap.
+    /// so this needs no descriptor or swap. `Found` says which older layer has the key, if any.
     SetBits(Found),
     /// Record the key through the descriptor or with a swap, and charge it if it is newly admitted.
     Record(Record),
@@ -86,8 +89,8 @@ pub(crate) struct Record {
     key: u64,
     found: Found,
     destination: Destination,
-    /// What the key takes from the quota. `None` if the key is not charged, because the engine or
-    /// the caller already knows it.
+    /// What the key takes from the quota. `None` if the key is not charged, because it is only
+    /// renewed, or was passed to `remember`.
     pub(crate) payment: Option<Payment>,
     source: Option<u64>,
     pub(crate) is_recently_expired: bool,

@@ -4,9 +4,10 @@
 //! since that value was published (view.rs). A [`State`] combines both.
 //!
 //! A key is *live* for a window after it was recorded, and *recent* until it is due to be recorded
-//! again. Keys are stored in Bloom filter *layers*, or under a key limit in a hash *table*. A quota
-//! admits one new key for each *token*. A *source* is one of the callers that share a principal,
-//! and `source_count` is the number of new keys that it has brought recently.
+//! again. Keys are stored in Bloom filter *layers*, or in a hash *table* if the principal has a
+//! *key limit*: a maximum number of live keys. A quota admits one new key for each *token*. A
+//! *source* is one of the callers that share a principal, and `source_count` is the number of new
+//! keys that it has brought recently.
 
 use super::descriptor::Finished;
 use super::{Principal, Shared};
@@ -97,7 +98,7 @@ impl<'a> State<'a> {
     }
 
     /// Returns how many keys at the start of `keys` are recent. The result may be too low, but
-    /// never too high.
+    /// never too high. `seed` is the engine's seed for hashing keys.
     #[inline]
     pub(crate) fn count_recent(&self, keys: &[u64], seed: u64) -> usize {
         self.principal.keys.count_recent(keys, seed, self.window)

@@ -1,4 +1,5 @@
-//! The numbers of the registry's free slots, as a lock-free stack (Treiber, 1986).
+//! The numbers of the registry's free slots, as a lock-free stack (Treiber, 1986). A *slot* is a
+//! place for one principal.
 //!
 //! One atomic word has the top of the stack and a *tag*, which each change increments. So a thread
 //! that stalled between reading the top and replacing it cannot put an old top back (the ABA

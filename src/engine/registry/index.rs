@@ -1,5 +1,6 @@
-//! A hash index from the names of principals to their slots in the registry. It consists of atomic
-//! words, so a change needs no arc-swap write, which would scan all threads.
+//! A hash index from the names of principals to their *slots*: the numbered places in the registry
+//! that hold one principal each. The index consists of atomic words, so a change needs no arc-swap
+//! write, which would scan all threads.
 //!
 //! A name's hash chooses a bucket. An *entry* of the bucket has a slot's number and some bits of
 //! the hash, so the caller must still compare the name in that slot. The bucket's *members* word

@@ -1,5 +1,5 @@
-//! Counts the calls that were answered Known, for each slot of the registry. Nearly every request
-//! causes this write, so it must be cheap.
+//! Counts the calls that were answered Known, for each *slot*: a place in the registry that holds
+//! one principal at a time. Nearly every request causes this write, so it must be cheap.
 //!
 //! The counters are striped, so that threads seldom write to the same cache line. A *row* has one
 //! counter for each slot, and a slot's count is the sum over all rows. Each of the first

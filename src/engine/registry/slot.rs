@@ -19,7 +19,7 @@ const LISTED: u32 = 1;
 
 pub(crate) struct Slot {
     pub(crate) principal: Swap<Published>,
-    /// The engine's time of the principal's latest call.
+    /// The time of the principal's latest call, in milliseconds.
     pub(crate) last_call_ms: AtomicU64,
     /// The handle of the slot's latest principal, with its lowest bit replaced by the [`LISTED`]
     /// flag.
@@ -57,7 +57,8 @@ impl Slot {
     }
 
     /// Starts the slot's next generation, and returns the handle for its new principal, which is
-    /// not listed yet. Only the thread that has taken the free slot may call this.
+    /// not listed yet. `number` is this slot's number, which takes the low `slot_bits` bits of the
+    /// handle. Only the thread that has taken the free slot may call this.
     pub(super) fn next_handle(&self, number: u32, slot_bits: u32) -> PrincipalId {
         let generation = (self.handle.load(Relaxed) >> slot_bits) + 1;
         let id = PrincipalId(generation << slot_bits | number);
