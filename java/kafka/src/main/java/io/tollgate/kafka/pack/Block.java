@@ -8,8 +8,8 @@ import java.util.List;
  * timestamps and ranks, so that a search can skip it without decoding it.
  *
  * <p>An entry's {@linkplain PackedEntry#rank rank} orders it by its last write: the lower the rank,
- * the longer the producer has been idle. The bounds of the timestamps are adjusted by {@link
- * #forExpiry}.
+ * the longer the producer has been idle. In the bounds, a timestamp that Kafka would never expire
+ * counts as the newest possible one ({@link #forExpiry}).
  */
 public final class Block implements Summary {
     /**
@@ -98,8 +98,9 @@ public final class Block implements Summary {
     }
 
     /**
-     * Returns a block that was read from disk. Like Kafka's own load of a snapshot, this keeps only
-     * the last batch of each entry. If no entry has more, the block reuses the given bytes.
+     * Returns the block in these bytes, which were read from disk. Like Kafka's own load of a
+     * snapshot, this keeps only the last batch of each entry. If that changes no entry, the block
+     * reuses the given bytes.
      *
      * @throws DamagedException if the bytes are not a valid block
      */

@@ -28,8 +28,8 @@ import java.util.List;
  *
  * <p>An entry begins with one byte of flags. Its lowest three bits count the batches, and 7 means
  * that a number with the count follows. The other bits say which differences follow. In the table,
- * offset and time are running values that start at 0 in each block. The sequence is one that starts
- * at -1 in each entry.
+ * offset and time are running values that start at 0 in each block. The sequence is a running value
+ * too, and starts at -1 in each entry.
  *
  * <pre>
  * difference   present with  if absent  meaning
@@ -76,7 +76,10 @@ final class BlockFormat {
         return Arrays.copyOf(out.bytes, out.length);
     }
 
-    /** Returns the bytes that {@link #encode(List)} would return for the entries in these rows. */
+    /**
+     * Returns the bytes of a block with these entries, which are in the layout of Kafka's snapshot.
+     * The result is the same as that of {@link #encode(List)}.
+     */
     static byte[] encode(NonTransactionalRows rows) {
         Writer out = new Writer(rows.count());
         out.unsigned(rows.count());

@@ -19,17 +19,25 @@ import java.util.List;
  * <p>The caller holds the monitor of the {@link PackedFolder}, so that no file changes meanwhile.
  */
 public final class Chains {
-    /** Receives a snapshot's packed entries. A later entry replaces an earlier one with its ID. */
+    /**
+     * Receives the entries of a snapshot's chain from {@link Chains#read}. A later entry replaces
+     * an earlier one with the same producer ID.
+     */
     public interface Sink {
         void add(Block block);
 
         /**
-         * Adds one entry. If it is a {@linkplain PackedEntry#isTombstone tombstone}, the sink must
-         * remove the earlier entry with that producer ID instead.
+         * Adds one entry. If it is a {@linkplain PackedEntry#isTombstone tombstone}, a dummy entry
+         * that stands for a deletion, the sink must remove the earlier entry with that producer ID
+         * instead.
          */
         void add(PackedEntry entry);
 
-        /** Signals the end of one file. Within a file, no producer ID comes twice. */
+        /**
+         * Applies the entries that the sink has buffered. The reader calls this after each file of
+         * the chain. Within a file, no producer ID comes twice, so the sink may apply those entries
+         * in any order.
+         */
         void flush();
     }
 
@@ -59,9 +67,9 @@ public final class Chains {
     }
 
     /**
-     * Passes a block to the sink. A base is newer than the snapshot that is being loaded, so it can
-     * have entries from after that snapshot's {@code offset}. The sink is told to remove those
-     * producers.
+     * Passes a block of {@code file} to the sink, for loading the snapshot at {@code offset}. A
+     * base is newer than that snapshot, so it can have entries from after that offset. The sink is
+     * told to remove those producers.
      */
     private static void add(Block block, PackedFile file, long offset, Sink sink) {
         boolean isOwnFullFile = file.isFull() && file.id().offset() == offset;

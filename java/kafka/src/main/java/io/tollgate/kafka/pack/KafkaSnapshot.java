@@ -57,7 +57,9 @@ record KafkaSnapshot(Path path, int count, Link link) {
             return new PackedEntry(NONE, (short) NONE, NONE, 0, NONE, new long[] {number, newestMs, entries, 0});
         }
 
-        /** Returns the link in these bytes of an entry, or null if they are a producer's entry. */
+        /**
+         * Decodes the bytes of one entry as a link. Returns null if they are a producer's entry.
+         */
         private static Link of(ByteBuffer entry) {
             if (entry.getLong(0) != NONE) {
                 return null;

@@ -13,8 +13,9 @@ import java.util.Queue;
  *
  * <p>The agent limits each of Kafka's snapshots to a <i>capacity</i>: a number of entries, beside
  * those with an open transaction. A snapshot gets the newest entries, and leaves the older ones
- * out. {@link Selection} makes that choice. This class predicts its boundary cheaply, without
- * decoding most entries. If it errs, it reports the lost entries as too recent.
+ * out. {@link Selection} makes that choice. This class predicts the <i>boundary</i>: the newest
+ * entry that is left out. It does so cheaply, without decoding most entries. If it errs, it reports
+ * the lost entries as too recent.
  *
  * <p>Entries are of two <i>kinds</i>, transactional and non-transactional. Within a kind, the newer
  * entry has the higher {@linkplain PackedEntry#rank rank}.
@@ -48,7 +49,8 @@ public final class LeftOut {
     }
 
     /**
-     * Adds a group of unpacked entries, represented by the most recently used one.
+     * Adds a group of unpacked entries. All count as having the kind and the rank of {@code
+     * sample}, the most recently used one among them.
      *
      * @param count the number of entries in the group
      */
@@ -57,9 +59,9 @@ public final class LeftOut {
     }
 
     /**
-     * Returns the boundary for each kind of entry that does not fit completely. A boundary is a
-     * dummy entry with the rank of the newest entry that is left out. Call this method only once.
-     * It needs no lock.
+     * Returns the boundary for each kind of which a snapshot would leave out some entries. Each
+     * boundary is a dummy entry, in which only the kind and the rank have a meaning. Call this
+     * method only once. It needs no lock.
      *
      * @param capacity the number of entries that a snapshot may have beside its open transactions
      */

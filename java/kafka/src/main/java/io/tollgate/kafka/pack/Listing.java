@@ -77,8 +77,9 @@ record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> s
 
     /**
      * Returns a packed file's alternative path, {@code OFFSET-RANDOM.tollgate} instead of {@code
-     * OFFSET.tollgate}. A file gets this name to make way for a new file at the same offset. The
-     * name also hides it from Kafka, which deletes some files by the offset in their names.
+     * OFFSET.tollgate}. RANDOM is the number in the file's ID. A file gets this name to make way
+     * for a new file at the same offset. The name also hides it from Kafka, which deletes some
+     * files by the offset in their names.
      */
     static Path displaced(Path directory, FileId id) {
         return directory.resolve(String.format(Locale.ROOT, "%020d-%08x.tollgate", id.offset(), id.number()));

@@ -20,8 +20,8 @@ public final class PackedEntries {
     public static final PackedEntries EMPTY = new PackedEntries(List.of());
 
     /**
-     * The maximum number of blocks that one {@link Range} of a bulk removal spans. Removing entries
-     * from this many blocks takes about a millisecond.
+     * The maximum number of blocks in each {@link Range} of producer IDs into which a large removal
+     * is split. Removing entries from that number of blocks takes about a millisecond.
      */
     private static final int BLOCKS_PER_RANGE = 16;
 
@@ -34,7 +34,8 @@ public final class PackedEntries {
         boolean touches(long firstId, long lastId);
 
         /**
-         * Adds the edited entries of one block to the result.
+         * Applies the change to the {@code entries} of one block, and adds the entries that the
+         * block should then have to {@code result}.
          *
          * @param lastId the highest ID that belongs in this block: one below the next block's first
          */
@@ -78,7 +79,8 @@ public final class PackedEntries {
     }
 
     /**
-     * Returns an upper bound on the bytes of heap that the matching blocks and their pages take.
+     * Returns an upper bound on the bytes of heap taken by the blocks and pages whose summaries
+     * pass the test {@code matches}. The blocks of a page that fails the test do not count.
      */
     public long maxBytesWith(Predicate<Summary> matches) {
         return pages.stream()
@@ -95,8 +97,8 @@ public final class PackedEntries {
     }
 
     /**
-     * Returns the blocks whose summaries match. The predicate is first applied to each page, to
-     * skip its blocks at once.
+     * Returns the blocks whose summaries pass the test {@code matches}. If a page's summary fails
+     * that test, all its blocks are skipped.
      */
     public Stream<Block> blocksWith(Predicate<Summary> matches) {
         return pages.stream()
@@ -169,8 +171,8 @@ public final class PackedEntries {
     }
 
     /**
-     * Returns a run that also has the entries of these blocks, like {@link #with}. As long as each
-     * block follows the end of the run, it is appended without being decoded.
+     * Returns a run that also has the entries of these blocks, like {@link #with}. Blocks are
+     * appended without being decoded, as long as each has only IDs above all earlier ones.
      */
     PackedEntries withBlocks(List<Block> added) {
         RunBuilder result = new RunBuilder();
@@ -188,7 +190,7 @@ public final class PackedEntries {
         return new PackedEntries(result.build()).with(others);
     }
 
-    /** Returns a run without the blocks that match. Decodes no block. */
+    /** Returns a run without the blocks that {@code shouldRemove} selects. Decodes no block. */
     PackedEntries withoutBlocks(Predicate<Block> shouldRemove) {
         RunBuilder result = new RunBuilder();
         for (Page page : pages) {
@@ -202,7 +204,8 @@ public final class PackedEntries {
     }
 
     /**
-     * Returns a run without those entries in the range that match.
+     * Returns a run without the entries that {@code shouldRemove} selects within this range of
+     * producer IDs.
      *
      * @param shouldRemove called exactly once for each entry in the range
      */
@@ -216,8 +219,9 @@ public final class PackedEntries {
     }
 
     /**
-     * Returns ranges of producer IDs that together cover the matching blocks. Each range has only a
-     * few blocks, so that a caller who removes entries can release its lock between two ranges.
+     * Returns ranges of producer IDs that together cover the blocks that pass the test {@code
+     * matches}. Each range has only a few blocks, so that a caller who removes entries can release
+     * its lock between two ranges.
      */
     public List<Range> ranges(Predicate<Block> matches) {
         return ranges(page -> true, matches);

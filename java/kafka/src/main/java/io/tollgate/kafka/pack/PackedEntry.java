@@ -28,8 +28,9 @@ public record PackedEntry(
     static final Comparator<PackedEntry> BY_ID = (one, other) -> Long.compare(one.producerId, other.producerId);
 
     /**
-     * Returns a tombstone: a dummy entry with which a {@link PackedFile} says that this producer
-     * has no entry. It has no batch and the timestamp 0, so Kafka would treat it as expired.
+     * Returns a tombstone: a dummy entry which says, in one of the agent's files ({@link
+     * PackedFile}), that this producer has no entry. It has no batch and the timestamp 0, so Kafka
+     * would treat it as expired.
      */
     static PackedEntry tombstone(long producerId) {
         return new PackedEntry(producerId, (short) 0, NONE, 0, NONE, new long[0]);

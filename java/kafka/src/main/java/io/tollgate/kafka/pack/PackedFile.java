@@ -8,8 +8,9 @@ import java.util.zip.CRC32C;
 
 /**
  * The header of a <i>packed file</i>, which has the entries that the agent has left out of one of
- * Kafka's producer snapshots. A <i>full file</i> needs no other. A <i>delta file</i> has only what
- * differs from a newer file, its <i>base</i>. See also docs/formats.md.
+ * Kafka's producer snapshots. The snapshot refers to the file by a dummy entry, its <i>link</i>. A
+ * <i>full file</i> needs no other packed file. A <i>delta file</i> has only what differs from a
+ * newer file, its <i>base</i>. See also docs/formats.md.
  *
  * <p>The format has two versions, which each later release must read. This is version 2, in which
  * numbers of fixed size are big-endian:
@@ -29,11 +30,11 @@ import java.util.zip.CRC32C;
  * which is also its number. It is always a full file, its snapshot's link has no timestamp, and its
  * entries have at most five batches.
  *
- * <p>For each producer ID, a load takes the first entry that it finds: in the snapshot, in its
- * packed file, in that file's base, and so on. It drops that entry if its last batch is not before
- * the snapshot's offset. An entry without a batch and with the timestamp 0 is a <i>tombstone</i>,
- * which only hides the base's entry. A load keeps only the last batch of each entry, as Kafka does.
- * No packed file has an open transaction.
+ * <p>For each producer ID, the load of a snapshot takes the first entry that it finds: in the
+ * snapshot, in its packed file, in that file's base, and so on. It drops that entry if its last
+ * batch is not before the snapshot's offset. An entry without a batch and with the timestamp 0 is a
+ * <i>tombstone</i>, which only hides the base's entry. A load keeps only the last batch of each
+ * entry, as Kafka does. No packed file has an open transaction.
  *
  * @param base the base of a delta file, or null for a full file
  * @param entries the number of entries in the file's own blocks; 0 (unknown) in version 1

@@ -20,7 +20,7 @@ import java.util.function.LongPredicate;
 /**
  * One round of cleaning, which keeps a log's packed files small. The agent keeps Kafka's producer
  * snapshots small, and puts the other entries into a <i>packed file</i> ({@link PackedFile}). The
- * snapshot <i>links</i> to that file, and the link has the file's newest timestamp.
+ * snapshot <i>links</i> to that file, and the link has an upper bound on the file's timestamps.
  *
  * <p>Each packed file begins as a <i>full file</i>, which needs no other. A round does four things:
  *
@@ -48,12 +48,12 @@ public final class PackedFileCleaner {
 
         /**
          * Returns a test of whether the log still has an entry for a producer ID. Returns null if
-         * the log has never forgotten an entry, so that the cleaner must keep all unexpired ones.
+         * the log has never forgotten an entry. The cleaner then keeps all unexpired entries.
          */
         LongPredicate survivors();
     }
 
-    /** Hands out the free space of the disks. */
+    /** Grants the cleaner disk space for the files that it writes. */
     public interface Space {
         /**
          * Reserves disk space for a new file in this directory, until the result is closed.
@@ -236,7 +236,10 @@ public final class PackedFileCleaner {
         }
     }
 
-    /** Turns all synced full files but the newest into delta files, and trims the newest if due. */
+    /**
+     * Turns the full files that are synced to the disk into delta files, except the newest. Trims
+     * that one if it has far more entries than its log.
+     */
     private void shrink() throws IOException {
         List<PackedFile> fullFiles = new ArrayList<>();
         for (FileId id : linked) {
@@ -319,7 +322,10 @@ public final class PackedFileCleaner {
         return write(file.path(), file.id(), base, body);
     }
 
-    /** Writes a packed file under a temporary name, syncs it, and renames it to {@code path}. */
+    /**
+     * Writes a packed file with the entries of {@code body} under a temporary name, syncs it, and
+     * renames it to {@code path}.
+     */
     private PackedFile write(Path path, FileId id, FileId base, Rewrite.Body body) throws IOException {
         Path temporary = Listing.temporary(view.listing().directory());
         Closeable claim = space.claim(view.listing().directory(), PackedFileWriter.bytesOf(body));

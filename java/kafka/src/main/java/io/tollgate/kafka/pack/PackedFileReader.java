@@ -10,9 +10,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads a {@link PackedFile} whose checksum has been checked, block by block or entry by entry.
- * Each entry keeps only its last batch, as if Kafka had loaded it from a snapshot. The methods may
- * throw a {@link DamagedException}.
+ * Reads the producer entries in a {@link PackedFile}, one by one or in compressed groups
+ * (<i>blocks</i>). The caller has checked the file's checksum. Each entry keeps only its last
+ * batch, as if Kafka had loaded it from a snapshot. The methods may throw a {@link
+ * DamagedException}.
  */
 final class PackedFileReader implements Closeable {
     private final DataInputStream in;

@@ -15,8 +15,9 @@ import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
 /**
- * Writes a {@link PackedFile} as a stream, so that it holds only one block in memory. The caller
- * adds entries and blocks in ascending order of producer IDs, and then calls {@link #finish}.
+ * Writes a {@link PackedFile} as a stream, so that it holds only one <i>block</i> in memory: a
+ * compressed group of producer entries. The caller adds entries and blocks in ascending order of
+ * producer IDs, and then calls {@link #finish}.
  */
 final class PackedFileWriter implements Closeable {
     private final Path path;
@@ -87,7 +88,7 @@ final class PackedFileWriter implements Closeable {
     /**
      * Writes the remaining entries and the file's header, and returns that header.
      *
-     * @param base the newer file that this one is a delta against, or null if it needs no other
+     * @param base a newer file, if this file has only what differs from that one; otherwise null
      * @param sync whether to force the file to the disk
      */
     PackedFile finish(FileId id, FileId base, boolean sync) throws IOException {

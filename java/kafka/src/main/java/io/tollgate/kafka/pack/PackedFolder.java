@@ -24,7 +24,9 @@ import java.util.function.Supplier;
  */
 public final class PackedFolder {
     /**
-     * The directory as the cleaner has listed it. {@link #isCurrent} tells if it is still valid.
+     * A listing of the directory, from which the cleaner works. {@code version} is the folder's
+     * count of reused file names at that time, by which {@link #isCurrent} detects an outdated
+     * listing.
      */
     record View(Listing listing, long version) {}
 
@@ -33,7 +35,10 @@ public final class PackedFolder {
         T make() throws IOException;
     }
 
-    /** Thrown when the cleaner tries to change the directory, but its {@link View} is outdated. */
+    /**
+     * Thrown when the cleaner tries to change the directory, but its listing of the directory
+     * ({@link View}) is outdated.
+     */
     static final class OutdatedException extends IOException {
         private static final long serialVersionUID = 1L;
     }
@@ -58,7 +63,7 @@ public final class PackedFolder {
 
     /**
      * A counter of the times that a file name was reused for a new file. Each reuse outdates all
-     * earlier {@link View}s.
+     * earlier listings of the directory ({@link View}).
      */
     @GuardedBy("this")
     private long version;
@@ -110,8 +115,8 @@ public final class PackedFolder {
 
     /**
      * Returns the number of segments that a recovery of this log has yet to replay, and at least 1.
-     * Kafka writes a snapshot after each. The directory is listed only once, because each segment
-     * of a recovery gets a new instance of this class.
+     * Kafka writes a snapshot after each. Each instance of this class lists the directory only
+     * once. That is enough, because a recovery uses a new instance for each segment.
      */
     public int segmentsToRecover() {
         if (segmentsToRecover == 0) {
@@ -224,8 +229,8 @@ public final class PackedFolder {
     }
 
     /**
-     * Writes a snapshot that links to a packed file, but not that file. This is the fallback for a
-     * full or failing disk. A later load reports the packed file as missing.
+     * Writes a snapshot that links to a packed file, but does not write that file. This is the
+     * fallback for a full or failing disk. A later load reports the packed file as missing.
      */
     public synchronized void writeWithoutFile(Path snapshot, Selection selection, int number, boolean sync)
             throws IOException {
@@ -317,17 +322,18 @@ public final class PackedFolder {
     }
 
     /**
-     * Whether the view is still valid: the folder is open, has the same path, and no file name was
-     * reused since.
+     * Whether the cleaner may still act on this listing of the directory. It may, unless this
+     * object was closed, the directory was renamed, or a file name was reused since the listing.
      */
     synchronized boolean isCurrent(View view) {
         return !isClosed && view.version == version && view.listing.directory().equals(directory.get());
     }
 
     /**
-     * Makes a change for the cleaner, and returns its result.
+     * Runs a file operation of the cleaner under the monitor, and returns its result. {@code view}
+     * is the listing of the directory on which the cleaner has based that operation.
      *
-     * @throws OutdatedException if the view is no longer valid. Nothing is changed in that case
+     * @throws OutdatedException if that listing is outdated. Nothing is changed in that case
      */
     synchronized <T> T change(View view, Change<T> change) throws IOException {
         if (!isCurrent(view)) {

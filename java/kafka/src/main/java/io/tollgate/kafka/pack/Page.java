@@ -56,8 +56,9 @@ record Page(
     }
 
     /**
-     * Returns an upper bound on the bytes of heap that the matching blocks and this page take. If
-     * the first and the last block match, it assumes that all do, which saves testing each of them.
+     * Returns an upper bound on the bytes of heap taken by those blocks that pass the test {@code
+     * matches}, plus the page's own overhead. If the first and the last block pass, this method
+     * counts all blocks, which saves testing each of them.
      */
     long maxBytesWith(Predicate<Summary> matches) {
         if (matches.test(blocks.get(0)) && matches.test(blocks.get(blocks.size() - 1))) {

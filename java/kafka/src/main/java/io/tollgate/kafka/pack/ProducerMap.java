@@ -51,8 +51,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private static final int SHRINK_DIVISOR = 4;
 
     /**
-     * The rate of exemptions from probation: one in eight. So while the capacity is full, a busy
-     * producer needs about eight lookups until its entry stays unpacked.
+     * One in this number of entries that would become probationary is exempt. So while the capacity
+     * is full, a busy producer needs about eight lookups until its entry stays unpacked.
      */
     private static final int PROBATION_EXEMPTION_INTERVAL = 8;
 
@@ -216,12 +216,12 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Whether this log would have no entries on a stock broker. So unlike {@link #size}, this
-     * method counts forgotten entries until they would have expired.
+     * Whether this map would be empty on a broker without the agent. Unlike {@link #size}, this
+     * method counts a forgotten entry as present until it would have expired.
      *
-     * <p>The reason is truncation. It can remove a transaction's marker, which reopens that
-     * transaction. Kafka notices that by replaying the log, but skips the replay if this map is
-     * empty.
+     * <p>Kafka relies on the answer when it truncates the log. A truncation can remove the record
+     * that commits or aborts a transaction, so that the transaction is open again. Kafka notices
+     * that by replaying the log, but skips the replay if this method returns true.
      */
     @Override
     public synchronized boolean isEmpty() {
@@ -334,22 +334,26 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         packed = packed.with(entries);
     }
 
-    /** Adds the entries of these blocks from a snapshot, under the rules of {@link #addPacked}. */
+    /**
+     * Adds these blocks of packed entries from a snapshot. As in {@link #addPacked}, each entry
+     * replaces a packed one with its producer ID, and no unpacked entry may have that ID.
+     */
     public synchronized void addBlocks(List<Block> blocks) {
         packed = packed.withBlocks(blocks);
     }
 
     /**
-     * Removes the packed entries of these producer IDs, which a snapshot that is being loaded does
-     * not have. This is not forgetting, so it has no lasting effect on {@link #isEmpty}.
+     * Removes the packed entries of these producer IDs while a snapshot is loaded, because they do
+     * not belong to that snapshot. Unlike forgotten entries, they no longer count for {@link
+     * #isEmpty}.
      */
     public synchronized void removePacked(List<Long> producerIds) {
         packed = packed.without(producerIds);
     }
 
     /**
-     * Removes the packed entries in the range that match. {@link #isEmpty} still counts them until
-     * they would have expired.
+     * Removes the packed entries that {@code shouldRemove} selects within this range of producer
+     * IDs. {@link #isEmpty} returns false until the removed entries would have expired.
      *
      * @param shouldRemove called exactly once for each packed entry in the range
      */

@@ -8,8 +8,8 @@ import java.util.stream.LongStream;
 /**
  * The {@linkplain PackedEntry#rank ranks} of some producer entries of a log. The lower an entry's
  * rank, the longer its producer has been idle. Transactional and non-transactional entries have
- * separate scales. Above about 65,000 entries, it has only a sample, which bounds the time and the
- * memory.
+ * separate scales. Above about 65,000 entries, the arrays hold only a sample, which bounds the time
+ * and the memory.
  *
  * @param nonTransactional the ranks of the non-transactional entries, in ascending order
  * @param transactional the ranks of the transactional entries, in ascending order

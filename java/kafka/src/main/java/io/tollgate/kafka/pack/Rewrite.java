@@ -20,16 +20,17 @@ import java.util.function.Predicate;
  */
 final class Rewrite {
     /**
-     * The content of a rewritten file. Each call must write the same entries, because a first call
-     * only measures the file's size.
+     * The content of a rewritten file, as a function that adds its entries to a writer. Each call
+     * must write the same entries, because a first call only measures the file's size.
      */
     interface Body {
         void writeTo(PackedFileWriter out) throws IOException;
     }
 
     /**
-     * Chooses the entry to write for one producer ID, from that of a file and that of its base. An
-     * argument is null if that file lacks the ID. The result is null to write nothing.
+     * Chooses the entry to write for one producer ID. {@code own} is its entry in the file that is
+     * rewritten, and {@code ofBase} its entry in the base. Each is null if that file lacks the ID.
+     * A result of null writes nothing.
      */
     private interface Choice {
         PackedEntry of(PackedEntry own, PackedEntry ofBase);
@@ -38,9 +39,10 @@ final class Rewrite {
     private Rewrite() {}
 
     /**
-     * Returns the content of the delta file that replaces a full file. It has the live entries that
-     * differ from those of the new base, another full file. It also has a tombstone for each
-     * transactional entry of the base that this file's snapshot does not have.
+     * Returns the content of a delta file that replaces the full file {@code file}. Its base will
+     * be {@code base}, a newer full file. The content is the live entries of {@code file} that
+     * differ from those of {@code base}. It also has a tombstone for each transactional entry of
+     * {@code base} that a load would otherwise wrongly add to the older snapshot.
      */
     static Body delta(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
         long offset = file.id().offset();
@@ -56,7 +58,10 @@ final class Rewrite {
         });
     }
 
-    /** Returns the content of a delta file merged with its base, which it then no longer needs. */
+    /**
+     * Returns the content of the delta file {@code file} merged with its {@code base}. The result
+     * replaces {@code file}, and no longer needs {@code base}.
+     */
     static Body withBase(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
         long offset = file.id().offset();
         return out -> merge(file, base, out, false, (own, ofBase) -> {

@@ -15,13 +15,15 @@ import java.util.stream.LongStream;
  * written to the <i>packed file</i> ({@link PackedFile}).
  *
  * <p>Among transactional entries, and among non-transactional ones, the newer entry has the higher
- * {@linkplain PackedEntry#rank rank}. In a large log, a sample of the ranks decides.
+ * {@linkplain PackedEntry#rank rank}. An entry is chosen if it reaches a minimum rank. In a large
+ * log, that minimum is estimated from a sample of the entries.
  */
 public final class Selection {
     /**
-     * The safety margin of a selection from a sample: it aims for 90 % of the allowed entries. The
-     * sample only estimates the rank from which entries are chosen. If that were too low, older
-     * entries could use up the limit before the newest ones are reached.
+     * The fraction of the allowed number of entries that should reach the minimum rank, if that
+     * minimum is estimated from a sample. The rest is a safety margin: entries are not visited in
+     * the order of their ranks, so with too low a minimum, older ones could take the places of the
+     * newest.
      */
     private static final double SAMPLE_MARGIN = 0.9;
 

@@ -15,7 +15,9 @@ import java.util.function.Consumer;
  * <p>The reader collects entries in a buffer, where the bytes of one entry are a <i>row</i>, and
  * sorts them there. If they do not all fit, it reads the file several times, each time for one
  * <i>range</i> of IDs. It sorts <i>keys</i>, not rows: each key is a {@code long} with the producer
- * ID in its high bits, and the row's index in its low bits. One thread uses an instance.
+ * ID in its high bits, and the row's index in its low bits. The sorted entries go to two consumers:
+ * {@code blocks} gets those that can be packed at once as a full block, and {@code entries} the
+ * others. One thread uses an instance.
  */
 final class SortingReader {
     private static final int MIN_ENTRIES = 4_096;
@@ -106,8 +108,8 @@ final class SortingReader {
     }
 
     /**
-     * Sorts the rows in the buffer, hands them to the reader's caller in that order, and empties
-     * the buffer. If the producer IDs are too far apart to fit into a key, their lowest bits are
+     * Sorts the rows in the buffer, hands them to the two consumers in that order, and empties the
+     * buffer. If the producer IDs are too far apart to fit into a key, their lowest bits are
      * ignored, so the order is only rough.
      */
     private void flush() {
@@ -129,8 +131,9 @@ final class SortingReader {
     }
 
     /**
-     * Passes on the rows at these sorted positions. A whole block of non-transactional rows is
-     * encoded at once, and other rows become single entries.
+     * Hands the rows of the sorted keys {@code from} to {@code to}, exclusive, to a consumer. If
+     * they fill a block, are all non-transactional and have ascending IDs, {@code blocks} gets them
+     * as one block. Otherwise {@code entries} gets them one by one.
      */
     private void emit(int from, int to) {
         // Copy first. Each read misses the CPU cache, and in such a short loop the misses overlap.
@@ -151,7 +154,10 @@ final class SortingReader {
         }
     }
 
-    /** Sorts the keys by radix sort. At startup, {@code Arrays.sort} takes five times as long. */
+    /**
+     * Sorts the keys by their {@code idBits} bits of producer ID, with a radix sort. At startup,
+     * {@code Arrays.sort} takes five times as long.
+     */
     private void sortKeys(int idBits) {
         for (int bit = 0; bit < idBits; bit += DIGIT_BITS) {
             sortByDigit(INDEX_BITS + bit);

@@ -1,9 +1,9 @@
 package io.tollgate.kafka.pack;
 
 /**
- * The bounds that a {@link Block} or a {@link Page} keeps on its producer entries, so that a search
- * can skip it without decoding it. The lower an entry's {@linkplain PackedEntry#rank rank}, the
- * longer its producer has been idle.
+ * The bounds on the timestamps and ranks in a group of packed producer entries, a {@link Block} or
+ * a {@link Page}. With them, a search can skip the group without decoding it. The lower an entry's
+ * {@linkplain PackedEntry#rank rank}, the longer its producer has been idle.
  */
 public interface Summary {
     /**
