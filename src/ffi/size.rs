@@ -50,8 +50,8 @@ pub unsafe extern "C" fn tollgate_config_size(
     error_capacity: usize,
 ) -> tollgate_status {
     let calculate = |config: &tollgate_config| match config.builder().build() {
-        // SAFETY: NULL or writable, by the caller's promise.
         Ok(config) => {
+            // SAFETY: NULL or writable, by the caller's promise.
             tollgate_status::from_written(unsafe { write_output(size, config.size_of_filter(pids).into()) })
         }
         // SAFETY: NULL or writable, by the caller's promise.

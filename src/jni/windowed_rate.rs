@@ -55,8 +55,8 @@ extern "system" fn Java_io_tollgate_WindowedRate_record(
 ) {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
     unsafe {
-        call_no_throw(handle, (), |rate: &WindowedRate| rate.record(to_amount(events), to_time_ms(now_ms)))
-    };
+        call_no_throw(handle, (), |rate: &WindowedRate| rate.record(to_amount(events), to_time_ms(now_ms)));
+    }
 }
 
 #[unsafe(no_mangle)]
