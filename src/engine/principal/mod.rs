@@ -214,8 +214,8 @@ impl Principal {
         self.has_key_limit() && self.sources.as_ref().is_some_and(is_second)
     }
 
-    /// Records that the principal has a second source, so that the first must leave a part of the
-    /// key limit free. Returns `None` and changes nothing if `source` is not a new second source.
+    /// Records that the principal has a second source, so that each must leave a part of the key
+    /// limit free. Returns `None` and changes nothing if `source` is not a new second source.
     pub(crate) fn note_second_source(&mut self, source: u64) -> Option<()> {
         // Another call may have been faster.
         if !self.is_second_source(source) {
