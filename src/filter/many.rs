@@ -85,15 +85,17 @@ impl LayeredBloomFilter {
         let window = self.window_at(self.time.advance(now_ms));
         let mut loaded = self.state.load();
         for (keys, are_new) in keys.chunks(GROUP).zip(are_new.chunks_mut(GROUP)) {
+            // A repeat from this period's newest layer needs no claim and no older layer.
             let newest = State::of(&loaded).ring.recent(window);
-            let known = newest.map_or(0, |newest| newest.count_contained::<GROUP>(keys, self.seed));
-            are_new[..known].fill(false);
-            if known < keys.len() {
-                self.record_each(&mut loaded, &keys[known..], &mut are_new[known..]);
+            match newest.and_then(|newest| newest.mark_missing::<GROUP>(keys, self.seed, are_new)) {
+                Some(0) => {}
+                Some(_) => self.record_marked(&mut loaded, keys, are_new),
+                None => self.record_each(&mut loaded, keys, are_new),
             }
         }
     }
 
+    /// Records all keys, and writes the answers into `are_new`.
     #[inline(never)]
     fn record_each(&self, loaded: &mut Guard<State>, keys: &[u64], are_new: &mut [bool]) {
         self.releases.step();
@@ -109,6 +111,33 @@ impl LayeredBloomFilter {
                 State::of(loaded).prefetch(later);
             }
             *is_new = self.record(loaded, hashed[index]);
+        }
+    }
+
+    /// Records the keys that are marked in `are_new`, and replaces each mark with the answer.
+    #[inline(never)]
+    fn record_marked(&self, loaded: &mut Guard<State>, keys: &[u64], are_new: &mut [bool]) {
+        self.releases.step();
+        let mut indexes = [0; GROUP];
+        let indexes = list_marked(are_new, &mut indexes);
+        let hashed = &mut [HashedKey::default(); GROUP][..indexes.len()];
+        for (hashed, &index) in hashed.iter_mut().zip(indexes) {
+            *hashed = HashedKey::new(keys[usize::from(index)], self.seed);
+        }
+        for &key in hashed.iter().take(PREFETCHED_KEYS) {
+            State::of(loaded).prefetch(key);
+        }
+        let lost_keys = State::of(loaded).losses.keys;
+        for (done, (&index, &key)) in indexes.iter().zip(&*hashed).enumerate() {
+            if let Some(&later) = hashed.get(done + PREFETCHED_KEYS) {
+                State::of(loaded).prefetch(later);
+            }
+            let index = usize::from(index);
+            are_new[index] = self.record(loaded, key);
+            if State::of(loaded).losses.keys != lost_keys {
+                // The layer that had the unmarked keys may be among the evicted ones.
+                return self.record_each(loaded, &keys[index + 1..], &mut are_new[index + 1..]);
+            }
         }
     }
 
@@ -128,4 +157,16 @@ impl LayeredBloomFilter {
             }
         }
     }
+}
+
+/// Returns the indexes of the marks that are set. It does not branch on a mark, because the
+/// processor would often guess wrong in a mixed stream.
+#[inline]
+fn list_marked<'a>(marks: &[bool], indexes: &'a mut [u8; GROUP]) -> &'a [u8] {
+    let mut count = 0;
+    for (index, &is_marked) in marks.iter().enumerate() {
+        indexes[count] = index as u8;
+        count += usize::from(is_marked);
+    }
+    &indexes[..count]
 }

@@ -249,15 +249,52 @@ impl Layer {
     /// How many of the first keys the layer contains, of up to `GROUP` keys. Wait-free.
     #[inline(never)]
     pub(crate) fn count_contained<const GROUP: usize>(&self, keys: &[u64], seed: u64) -> usize {
-        // All blocks are on their way before the first one is tested.
         let wanted = &mut [(self.blocks.at(0), 0); GROUP][..keys.len()];
+        self.prefetch_each(keys, seed, wanted);
+        wanted.iter().position(|&(block, bits)| !block.contains(bits)).unwrap_or(keys.len())
+    }
+
+    /// Tells for up to `GROUP` keys whether the layer lacks them, and returns how many it lacks.
+    /// Returns `None` instead if a sample shows that it lacks nearly all, so that the caller would
+    /// gain nothing from the answers. Wait-free.
+    #[inline(never)]
+    pub(crate) fn mark_missing<const GROUP: usize>(
+        &self,
+        keys: &[u64],
+        seed: u64,
+        are_missing: &mut [bool],
+    ) -> Option<usize> {
+        // With at most one repeat among the first eight keys, the rest is not worth testing.
+        const SAMPLE: usize = 8;
+
+        let wanted = &mut [(self.blocks.at(0), 0); GROUP][..keys.len()];
+        self.prefetch_each(keys, seed, wanted);
+        let mark = |wanted: &[(Block<'_>, u64)], are_missing: &mut [bool]| {
+            let mut count = 0;
+            for (is_missing, &(block, bits)) in are_missing.iter_mut().zip(wanted) {
+                *is_missing = !block.contains(bits);
+                count += usize::from(*is_missing);
+            }
+            count
+        };
+        let sampled = keys.len().min(SAMPLE);
+        let missing_in_sample = mark(&wanted[..sampled], &mut are_missing[..sampled]);
+        if missing_in_sample >= SAMPLE - 1 {
+            return None;
+        }
+        Some(missing_in_sample + mark(&wanted[sampled..], &mut are_missing[sampled..]))
+    }
+
+    /// Puts each key's block and bits into `wanted`. So all blocks are on their way before the
+    /// caller tests the first one.
+    #[inline(always)]
+    fn prefetch_each<'a>(&'a self, keys: &[u64], seed: u64, wanted: &mut [(Block<'a>, u64)]) {
         for (wanted, &key) in wanted.iter_mut().zip(keys) {
             let place = self.place_of(KeyHash::new(key, seed));
             let block = self.blocks.at(place.block);
             block.prefetch();
             *wanted = (block, place.bits);
         }
-        wanted.iter().position(|&(block, bits)| !block.contains(bits)).unwrap_or(keys.len())
     }
 
     /// Keeps those of up to `GROUP` indexes into `hashes` whose keys the layer lacks. Wait-free.

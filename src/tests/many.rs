@@ -23,6 +23,56 @@ fn many_keys_get_the_answers_of_single_calls() {
 }
 
 #[test]
+fn a_mixed_stream_leaves_the_filter_that_single_inserts_leave() {
+    /// A call reads the clock once for so many keys.
+    const CHUNK: usize = 128;
+    for repeats_percent in [0, 10, 50, 90, 99] {
+        let mut random = Random::new(repeats_percent + 1);
+        let mut keys = vec![0];
+        for new_key in 1..4_000 {
+            // A repeat comes from its own group, or from up to several periods ago.
+            let reach = [8, 2_000][random.below(2) as usize].min(new_key);
+            let earlier_key = keys[(new_key - 1 - random.below(reach)) as usize];
+            keys.push(if random.below(100) < repeats_percent { earlier_key } else { new_key });
+        }
+        // Ten periods end during the stream, which is a single call of `insert_many`.
+        let stream = |clock: TestClock| {
+            keys.iter().enumerate().map(move |(index, key)| {
+                clock.pass(if index % CHUNK == 0 { WINDOW_MS / 9 } else { 0 });
+                key
+            })
+        };
+        let clocks = [TestClock::default(), TestClock::default()];
+        let [single, many] = clocks.each_ref().map(|clock| builder(300, clock).build().unwrap());
+        let new: Vec<_> = stream(clocks[0].clone()).map(|key| single.insert(key)).collect();
+        assert_eq!(many.insert_many(stream(clocks[1].clone())), new, "{repeats_percent} % repeats");
+        assert_eq!(many.snapshot().unwrap(), single.snapshot().unwrap(), "{repeats_percent} % repeats");
+    }
+}
+
+#[test]
+fn a_key_that_an_earlier_key_of_its_call_evicts_is_new() {
+    const OLD_KEYS: u64 = 400_000;
+    let clock = TestClock::default();
+    let large = builder(3 * OLD_KEYS, &clock).build().unwrap();
+    large.insert(0);
+    // The restored layer takes all the memory, so it is evicted as soon as it is full.
+    let max_bytes = large.memory_bytes() + 2_048;
+    large.insert_many(0..OLD_KEYS);
+    let snapshot = large.snapshot().unwrap();
+    let restored = || builder(1_000, &clock).max_memory_bytes(max_bytes).restore(&snapshot).unwrap();
+    let (single, many) = (restored(), restored());
+    assert_eq!(many.lost_keys(), 0);
+
+    let keys: Vec<_> = (0..20_000).flat_map(|old_key| [OLD_KEYS + old_key, old_key]).collect();
+    let answers = many.insert_many(&keys);
+    assert!(many.lost_keys() > 0);
+    for (key, is_new) in keys.iter().zip(answers) {
+        assert_eq!(is_new, single.insert(key), "key {key}");
+    }
+}
+
+#[test]
 fn a_key_is_new_to_one_of_the_threads_that_bring_many() {
     const KEYS: usize = 20_000;
     let filter = builder(100, &TestClock::default()).build().unwrap();
