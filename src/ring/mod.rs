@@ -85,12 +85,17 @@ impl Ring {
 
     /// The start of the newest layer that has the key, even if that has expired.
     ///
-    /// A key that is only looked up may be in any layer, and the processor would guess wrong at
-    /// each. So unlike [`find`](Self::find), this does not branch on a layer's answer.
+    /// A recent key returns at once, and does not wait for the cache misses in the older layers.
+    /// Any other key may be in any of those, and the processor would guess wrong at each. So unlike
+    /// [`find`](Self::find), this does not branch on an older layer's answer.
     #[inline(always)]
     pub(crate) fn recorded_ms(&self, hash: KeyHash) -> Option<u64> {
+        let (newest, older) = self.split_first()?;
+        if newest.contains(hash) {
+            return Some(newest.start_ms);
+        }
         let mut recorded_ms = None;
-        for layer in self.iter().rev() {
+        for layer in older.iter().rev() {
             recorded_ms = select_unpredictable(layer.contains(hash), Some(layer.start_ms), recorded_ms);
         }
         recorded_ms
