@@ -68,13 +68,13 @@ fn load_unless_stale(call: &Call<'_>) -> Option<Loaded> {
 }
 
 impl<'a> Pinned<'a> {
-    /// Decides about one key, like [`Engine::track`].
+    /// Recognises, admits or refuses one key, like [`Engine::track`].
     #[inline]
     pub fn track(&mut self, key: u64) -> Decision {
         self.charge(None, key)
     }
 
-    /// Decides about one key, like [`Engine::track_from`]. `source` identifies the key's sender.
+    /// Recognises, admits or refuses one key from the sender `source`, like [`Engine::track_from`].
     #[inline]
     pub fn track_from(&mut self, source: u64, key: u64) -> Decision {
         self.charge(Some(source), key)

@@ -81,8 +81,8 @@ impl Slot {
         self.handle.load(Acquire) == id.0 | LISTED
     }
 
-    /// Stores a new principal in the slot, or empties the slot. Call this only before the principal
-    /// is listed, because it would overwrite another thread's concurrent change.
+    /// Stores a new principal in the slot, or empties the slot. Call this only while the slot is
+    /// not listed. Otherwise it could overwrite another thread's change.
     pub(crate) fn store(&self, principal: Option<Published>, last_call_ms: u64) {
         self.note_call(last_call_ms);
         self.has_grown.store(false, Relaxed);

@@ -170,7 +170,7 @@ public final class HeapBudget {
         }
     }
 
-    /** Returns the clocks and threads of this budget, which the request guards use too. */
+    /** Returns the access to the JVM's clocks and threads, which tests replace. */
     public Jvm jvm() {
         return jvm;
     }

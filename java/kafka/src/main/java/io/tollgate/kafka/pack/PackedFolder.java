@@ -115,8 +115,8 @@ public final class PackedFolder {
 
     /**
      * Returns the number of segments that a recovery of this log has yet to replay, and at least 1.
-     * Kafka writes a snapshot after each. Each instance of this class lists the directory only
-     * once. That is enough, because a recovery uses a new instance for each segment.
+     * Kafka writes one snapshot for each of them. The result is cached, and stays right because a
+     * recovery creates a new {@code PackedFolder} for each segment.
      */
     public int segmentsToRecover() {
         if (segmentsToRecover == 0) {
@@ -244,8 +244,10 @@ public final class PackedFolder {
     }
 
     /**
-     * Replaces a snapshot atomically by one with this selection of entries. After a crash, either
-     * the old snapshot or the new one exists, with its packed file.
+     * Writes an existing snapshot again, with another division of its entries between Kafka's file
+     * and the packed file. After a crash, either the old pair of files or the new one exists.
+     *
+     * @param number a random number, which ties the packed file to this snapshot
      */
     public synchronized void replace(SplitSnapshot snapshot, Selection selection, int number) throws IOException {
         Path temporary = Listing.temporary(snapshot.path().getParent());

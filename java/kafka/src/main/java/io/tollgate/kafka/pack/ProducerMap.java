@@ -77,8 +77,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
          * Called just before a lookup unpacks an entry. The owner may pack other entries in this
          * call.
          *
-         * @return whether there is capacity for one more unpacked entry. If not, the entry is still
-         *     unpacked, but is usually probationary
+         * @return whether there is capacity for one more unpacked entry. If not, the entry gets
+         *     unpacked anyway, but is usually probationary
          */
         boolean willUnpack();
 

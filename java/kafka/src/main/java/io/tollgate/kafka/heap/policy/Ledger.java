@@ -296,7 +296,8 @@ public final class Ledger {
      * Reserves one of the ledger's accounts. Returns false if none is left, so that the caller must
      * use an overflow account.
      *
-     * @param isAllowed false if the account's user has reached its own limit on addresses
+     * @param isAllowed false to fail in any case, as for a further address of a user that has too
+     *     many
      */
     private boolean tryOpenAccount(boolean isAllowed) {
         if (isAllowed && accounts < ACCOUNTS) {

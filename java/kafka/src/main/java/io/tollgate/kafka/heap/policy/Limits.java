@@ -35,14 +35,11 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
      */
     private static final double MAX_LAST_RESORT_FACTOR = 2.5;
     /**
-     * The fraction of the spare heap ({@code available heap - budget}) that producer state may fill
-     * before refusals begin. It lowers the refusal threshold in a small heap.
+     * The cap on the refusal threshold's distance from the budget, as a fraction of {@code
+     * available heap - budget}. It takes effect in a small heap.
      */
     private static final double REFUSAL_SPARE_HEAP_RATIO = 1.0 / 2;
-    /**
-     * The fraction of the spare heap ({@code available heap - refusal threshold}) that may be
-     * headroom. It lowers the last resort in a small heap.
-     */
+    /** The cap on the headroom, as a fraction of {@code available heap - refusal threshold}. */
     private static final double HEADROOM_SPARE_HEAP_RATIO = 1.0 / 4;
     /** The minimum headroom, as a fraction of the budget, so that even a small heap has some. */
     private static final double MIN_HEADROOM_RATIO = 1.0 / 4;

@@ -62,9 +62,9 @@ public record Policy(
     }
 
     /**
-     * Returns the thresholds for loading logs, and for how many entries Kafka's producer snapshots
-     * may have. They use a share of at least 25 %, so that a small share does not cost entries that
-     * the heap could hold.
+     * Returns the thresholds that apply to a restart: to writing producer snapshots, and to loading
+     * them. They use a share of at least 25 %, so that a restart does not lose entries that would
+     * fit into the heap.
      */
     public static Limits limitsForLoads(Settings settings, long heapBytes, long workingBytes) {
         double share = Math.max(settings.decimal(Setting.HEAP_SHARE), MIN_SHARE_FOR_LOADS);

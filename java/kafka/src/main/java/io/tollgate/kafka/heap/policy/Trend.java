@@ -18,8 +18,8 @@ public final class Trend {
 
     private static final int DAY = 24 * HOUR;
     /**
-     * The number of samples that are kept: 60 hours. After a single job of up to twelve hours, such
-     * a history still has a whole day without growth, which tells the job from a leak.
+     * The number of samples that are kept: 60 hours. A single burst of up to twelve hours leaves 48
+     * of them, so at least 24 in a row have no growth. That tells the burst from a leak.
      */
     private static final int SAMPLES = 60 * HOUR + 1;
     /**

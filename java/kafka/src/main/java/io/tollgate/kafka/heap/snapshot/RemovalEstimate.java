@@ -54,8 +54,8 @@ public final class RemovalEstimate {
     }
 
     /**
-     * Renews the estimates that are due. Call it after the idle times of the logs' entries were
-     * updated.
+     * Renews the estimate, from a new one for each log whose pause is over. Call it after the idle
+     * times of the logs' entries were updated.
      */
     public void update(long nowMs) {
         Map<TrackedLog, Estimate> next = new HashMap<>();

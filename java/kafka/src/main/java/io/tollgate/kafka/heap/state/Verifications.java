@@ -40,10 +40,11 @@ public final class Verifications {
     }
 
     /**
-     * Removes the verifications that were created before the wall clock time of {@code sample},
-     * unless a request that may still be running has reused them. The caller holds the log's lock.
+     * Removes old verifications, except those that a recent request has used again. The caller
+     * holds the log's lock.
      *
-     * @param sample null if there is no such time yet. Nothing is removed then
+     * @param sample its wall clock time is the one before which a verification is old. If it is
+     *     null, nothing is removed
      */
     public void removeIdleSince(OffsetSample sample) {
         if (sample != null) {
