@@ -114,7 +114,8 @@ impl LayeredBloomFilter {
         }
     }
 
-    /// Records the keys that are marked in `are_new`, and replaces each mark with the answer.
+    /// Records the keys that the newest layer lacked. The caller has marked those with `true` in
+    /// `are_new`, and this method replaces each mark with whether the key was new.
     #[inline(never)]
     fn record_marked(&self, loaded: &mut Guard<State>, keys: &[u64], are_new: &mut [bool]) {
         self.releases.step();
@@ -135,7 +136,8 @@ impl LayeredBloomFilter {
             let index = usize::from(index);
             are_new[index] = self.record(loaded, key);
             if State::of(loaded).losses.keys != lost_keys {
-                // The layer that had the unmarked keys may be among the evicted ones.
+                // An eviction may have dropped the layer in which the unmarked keys were found.
+                // They would then be new again, so record all later keys, marked or not.
                 return self.record_each(loaded, &keys[index + 1..], &mut are_new[index + 1..]);
             }
         }

@@ -254,9 +254,11 @@ impl Layer {
         wanted.iter().position(|&(block, bits)| !block.contains(bits)).unwrap_or(keys.len())
     }
 
-    /// Tells for up to `GROUP` keys whether the layer lacks them, and returns how many it lacks.
-    /// Returns `None` instead if a sample shows that it lacks nearly all, so that the caller would
-    /// gain nothing from the answers. Wait-free.
+    /// Writes into `are_missing` whether the layer lacks each of up to `GROUP` keys, and returns
+    /// how many it lacks. Wait-free.
+    ///
+    /// Returns `None` if the layer lacks nearly all of the first keys, because testing the others
+    /// would then cost more time than it saves. `are_missing` is incomplete in that case.
     #[inline(never)]
     pub(crate) fn mark_missing<const GROUP: usize>(
         &self,
