@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
@@ -83,12 +84,27 @@ public final class HeapRaces {
 
     /** Kafka empties a log, and active producers get the offsets of its idle ones. */
     public static void truncation() {
+        truncateAfterViews(0);
+    }
+
+    /**
+     * Kafka empties a log just when a batch is about to remove entries. A scheduler rarely hits
+     * that moment by chance. The first two views are for the round and for the log's cutoff.
+     */
+    public static void truncationInBatch() {
+        truncateAfterViews(3);
+    }
+
+    private static void truncateAfterViews(int count) {
         TinyBroker broker = new TinyBroker();
         broker.addPacked(broker.log("busy"), 210, 0);
         FakeLog clicks = broker.log("clicks");
         broker.addPacked(clicks, 30, HOUR);
         broker.letBecomeIdle(clicks);
+        CountDownLatch views = new CountDownLatch(count);
+        clicks.duringView = views::countDown;
         Executable kafka = () -> {
+            views.await();
             broker.truncate(clicks);
             broker.addPacked(clicks, 5, 0);
         };

@@ -54,6 +54,8 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     public long expirationMs = Long.MAX_VALUE;
     Predicate<FakeLog> beforeUnpacking = log -> true;
+    /** Runs while the agent takes a view of this log, if a {@link TinyBroker} has opened it. */
+    public Runnable duringView = () -> {};
     /** Gets each producer ID that was forgotten, unless it is null. */
     public LongConsumer afterRemoval;
     /** Gets the bytes that each step of an eviction has freed. */

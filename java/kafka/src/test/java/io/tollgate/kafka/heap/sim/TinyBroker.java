@@ -60,7 +60,11 @@ public final class TinyBroker {
         FakeLog log = new FakeLog(topic, logs.size());
         log.beforeUnpacking = same -> budget.events().willUnpack(tracked(log));
         logs.add(log);
-        budget.events().opened(tracked(log), log, () -> false);
+        // Each view asks whether the log is compacted.
+        budget.events().opened(tracked(log), log, () -> {
+            log.duringView.run();
+            return false;
+        });
         return log;
     }
 
