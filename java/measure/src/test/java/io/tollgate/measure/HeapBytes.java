@@ -9,6 +9,7 @@ import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Jmx;
+import io.tollgate.it.client.BatchSender;
 import io.tollgate.measure.OneShots.Shape;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +48,10 @@ class HeapBytes {
                 rows.add(measure(stock, guarded, shape.name(), shape, MILLION));
             }
             Probed.assertNothingLost(guarded.broker());
+            double one = rows.get(0).stock();
+            double five = stockBytesAfterFiveBatches(stock);
+            assertTrue(one > 150 && one < 300, "bytes after one batch: " + one);
+            assertTrue(five > one + 4 * 30 && five < 500, "bytes after five batches: " + five);
         }
         PART.writeParagraph(text(rows));
         for (Row row : rows) {
@@ -85,6 +91,26 @@ class HeapBytes {
         double fullMb = live(stock).withoutBytesMb();
         stock.probe().expire(topic, Probed.ALL_EXPIRED_MS);
         return (fullMb - emptyMb) * MIB;
+    }
+
+    /** Returns the bytes of a full entry. Kafka keeps the last five batches of each producer. */
+    private static double stockBytesAfterFiveBatches(Probed stock) throws Exception {
+        int partitions = 20;
+        int producers = 2_500;
+        stock.broker().createTopic("full", partitions);
+        double emptyMb = live(stock).withoutBytesMb();
+        try (BatchSender client = new BatchSender(stock.broker(), "", "127.0.0.1")) {
+            for (long id = 0; id < producers; id++) {
+                for (int sequence = 0; sequence < 5; sequence++) {
+                    assertEquals(
+                            Errors.NONE,
+                            client.send("full", partitions, id, sequence).error());
+                }
+            }
+        }
+        long entries = stock.broker().producerIdCount();
+        assertEquals(partitions * producers, entries);
+        return (live(stock).withoutBytesMb() - emptyMb) * MIB / entries;
     }
 
     private static void fill(Probed side, String topic, Shape shape, int entries) throws Exception {
