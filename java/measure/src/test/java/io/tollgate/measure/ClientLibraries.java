@@ -10,6 +10,7 @@ import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.ClientProgram;
 import io.tollgate.it.client.ClientRun;
+import io.tollgate.it.client.Log;
 import io.tollgate.it.client.TransactionalIds;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -76,8 +77,15 @@ class ClientLibraries {
     @TestFactory
     Stream<DynamicTest> over_quota_each_client_delivers_all_once_and_in_order() {
         return each(PROGRAMS, program -> {
-            ClientRun run = run(program, "advised", LOAD);
+            awaitFullQuota();
+            long producerIds = broker.producerIdCount();
+            ClientRun run;
+            try (Quota.Watch watch = QUOTA.new Watch(broker)) {
+                run = runAtOnce(program, "advised", LOAD);
+                assertTrue(watch.worstExcess() <= 0, "over the quota by " + watch.worstExcess());
+            }
             run.assertDelivered();
+            assertEquals(LOAD.producers(), broker.producerIdCount() - producerIds);
             assertTrue(run.overQuotaS() >= 20, "over the quota for only " + run.overQuotaS() + " s");
             boolean java = program.startsWith("kafka-clients");
             Errors code = java ? Errors.THROTTLING_QUOTA_EXCEEDED : Errors.REQUEST_TIMED_OUT;
@@ -158,8 +166,16 @@ class ClientLibraries {
         return each(PROGRAMS, program -> {
             TransactionalIds.createUnseen(broker, program + "-transactions", TRANSACTIONS.producers());
             long throttled = Guarded.total(broker, "Throttled");
-            run(program, "transactions", TRANSACTIONS).assertDelivered();
-            assertMostWaited(throttled);
+            ClientRun run = run(program, "transactions", TRANSACTIONS);
+            run.assertDelivered();
+            assertMostWaited(run, throttled);
+            assertEquals(TRANSACTIONS.producers(), Log.producerIds(broker, program + "-transactions"));
+            if (program.equals("confluent-kafka")) {
+                assertEquals(
+                        Set.of(Errors.CONCURRENT_TRANSACTIONS.name()),
+                        run.refused().keySet(),
+                        "each waited before its transaction began");
+            }
         });
     }
 
@@ -170,14 +186,15 @@ class ClientLibraries {
             ClientRun run = ClientRun.of(broker, program, "transactions", program + "-new-ids", TRANSACTIONS);
             ClientRun.tell("%s (new transactional IDs)", run.line());
             run.assertDelivered();
-            assertMostWaited(throttled);
+            assertMostWaited(run, throttled);
             assertFalse(run.refused().containsKey(Errors.REQUEST_TIMED_OUT.name()), "they wait when they start");
             assertEquals(0, Guarded.total(broker, "Faults"));
         });
     }
 
     /** Each waits only briefly, so the time over the quota tells little. */
-    private static void assertMostWaited(long throttledBefore) throws Exception {
+    private static void assertMostWaited(ClientRun run, long throttledBefore) throws Exception {
+        assertTrue(run.overQuotaS() > 0);
         long refusals = Guarded.total(broker, "Throttled") - throttledBefore;
         assertTrue(refusals >= TRANSACTIONS.producers() / 3, "only " + refusals + " refusals");
     }
@@ -221,8 +238,16 @@ class ClientLibraries {
     }
 
     private static ClientRun run(String program, String mode, ClientProgram.Load load) throws Exception {
-        // Wait until the quota is full, so that all runs begin alike.
+        awaitFullQuota();
+        return runAtOnce(program, mode, load);
+    }
+
+    /** Waits until the quota is full, so that all runs begin alike. */
+    private static void awaitFullQuota() throws InterruptedException {
         Thread.sleep(1_000L * QUOTA.atOnce() / QUOTA.perSecond());
+    }
+
+    private static ClientRun runAtOnce(String program, String mode, ClientProgram.Load load) throws Exception {
         ClientRun run = ClientRun.of(broker, program, mode, load);
         ClientRun.tell("%s", run.line());
         RUNS.add(run);

@@ -13,15 +13,13 @@ import io.tollgate.it.client.ClientRun;
 import io.tollgate.it.client.Log;
 import io.tollgate.it.client.TransactionalIds;
 import java.util.Map;
-import java.util.Set;
-import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests librdkafka with a program of {@code tests/clients/} that uses the Python package
- * confluent-kafka.
+ * confluent-kafka. {@code ClientLibraries} has the cases that all libraries share.
  */
 @NeedsTools
 @Release
@@ -46,48 +44,6 @@ class LibrdkafkaIT {
     /** Waits until the quota is full again, whatever ran before. */
     private static void awaitFullQuota() throws InterruptedException {
         Thread.sleep(1_000L * QUOTA.atOnce() / QUOTA.perSecond());
-    }
-
-    @Test
-    void producers_over_the_quota_lose_nothing_and_keep_their_order() throws Exception {
-        awaitFullQuota();
-        ClientProgram.Load load = new ClientProgram.Load(40, 25, 40);
-        long producerIds = broker.producerIdCount();
-        ClientRun run;
-        try (Quota.Watch watch = QUOTA.new Watch(broker)) {
-            run = ClientRun.of(broker, PROGRAM, "advised", load);
-            assertTrue(watch.worstExcess() <= 0, "over the quota by " + watch.worstExcess());
-        }
-        run.assertDelivered();
-        assertEquals(load.producers(), broker.producerIdCount() - producerIds);
-        assertTrue(run.overQuotaS() > 0);
-        assertEquals(0, Guarded.total(broker, "Faults"));
-        assertTrue(
-                run.refused().get(Errors.REQUEST_TIMED_OUT.name()) > 0,
-                "refused with the code that librdkafka retries");
-    }
-
-    @Test
-    void transactions_over_the_quota_commit_and_abort() throws Exception {
-        TransactionalIds.createUnseen(broker, PROGRAM + "-transactions", 20);
-        awaitFullQuota();
-        ClientRun run = ClientRun.of(broker, PROGRAM, "transactions", new ClientProgram.Load(20, 4, 20));
-        run.assertDelivered();
-        assertTrue(run.overQuotaS() > 0);
-        assertEquals(run.load().producers(), Log.producerIds(broker, PROGRAM + "-transactions"));
-        assertEquals(
-                Set.of(Errors.CONCURRENT_TRANSACTIONS.name()),
-                run.refused().keySet(),
-                "each waited before its transaction began");
-        assertEquals(0, Guarded.total(broker, "Faults"));
-    }
-
-    @Test
-    void new_transactional_ids_over_the_quota_wait_and_are_charged_once() throws Exception {
-        ClientRun run = ClientRun.of(broker, PROGRAM, "transactions", "new-ids", new ClientProgram.Load(20, 4, 20));
-        run.assertDelivered();
-        assertTrue(run.overQuotaS() > 0);
-        assertEquals(0, Guarded.total(broker, "Faults"));
     }
 
     @Test
