@@ -8,6 +8,7 @@ import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.Quota;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.Ports;
 import io.tollgate.it.client.ClientProgram;
 import io.tollgate.it.client.ClientRun;
 import io.tollgate.it.client.Log;
@@ -124,18 +125,11 @@ class ClientLibraries {
                 .onClose(scarce::close);
     }
 
-    /**
-     * Another listener's limit lets this broker mute four connections, and twenty producers wait.
-     */
+    /** The broker may mute four connections, and twenty producers wait. */
     @TestFactory
     Stream<DynamicTest> beyond_the_muted_connections_each_client_delivers_and_pauses_between_retries()
             throws Exception {
-        BrokerProcess crowded = Guarded.broker("clients-crowded")
-                .kafka(KAFKA)
-                .property(Guarded.RATE, "7200")
-                .property(Guarded.BURST, "0")
-                .property("listener.name.controller.max.connections", "16")
-                .start();
+        BrokerProcess crowded = startCrowded();
         return Stream.of("advised", "transactions")
                 .flatMap(mode -> each(PROGRAMS, program -> {
                     long shortened = Guarded.total(crowded, "ShortenedThrottles");
@@ -150,6 +144,28 @@ class ClientLibraries {
                     assertEquals(0, Guarded.total(crowded, "Faults"));
                 }))
                 .onClose(crowded::close);
+    }
+
+    /**
+     * Starts a broker whose agent may mute four connections, a quarter of max.connections. Kafka
+     * still accepts all clients: with a second listener, it exempts the inter-broker listener from
+     * that limit, and the clients use that one.
+     */
+    private static BrokerProcess startCrowded() throws Exception {
+        BrokerBuilder settings = Guarded.broker("clients-crowded")
+                .kafka(KAFKA)
+                .property(Guarded.RATE, "7200")
+                .property(Guarded.BURST, "0")
+                .property("max.connections", "16")
+                .property("listener.name.client.max.connections", "1000")
+                .property("listener.security.protocol.map", "CLIENT:PLAINTEXT,CONTROLLER:PLAINTEXT,UNUSED:PLAINTEXT");
+        BrokerProcess crowded = settings.build();
+        String listeners = "CLIENT://%s,CONTROLLER://127.0.0.1:%d,UNUSED://127.0.0.1:%d";
+        settings.property(
+                "listeners", listeners.formatted(crowded.bootstrap(), crowded.controllerPort(), Ports.free()));
+        crowded.start();
+        assertEquals(4, Guarded.total(crowded, "MaxHeldConnections"));
+        return crowded;
     }
 
     private static void assertGaveUpAndSaidSo(ClientRun run) {
