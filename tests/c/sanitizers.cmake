@@ -1,6 +1,7 @@
 # Programs link the sanitizer's runtime from Rust, because the system's compilers have older ones.
 set(library ${INSTRUMENTED} -Wl,--whole-archive ${RUNTIME} -Wl,--no-whole-archive ${system_libraries} stdc++)
-add_compile_options(-fsanitize=${SANITIZER})
+# Optimisation would take longer than the programs run, and remove accesses that can be checked.
+add_compile_options(-fsanitize=${SANITIZER} -O0)
 
 if(SANITIZER STREQUAL address)
   # UBSan ends the program by a trap, so it needs no second runtime beside Rust's.
