@@ -16,9 +16,12 @@ public final class QuickStart {
 
     private QuickStart() {}
 
-    /** Options for the JDK that runs this. */
+    /**
+     * Returns the options for one of Kafka's tools, on the JDK that runs this. A tool gets an archive
+     * only if a broker has needed it, because writing one takes longer than a tool would save.
+     */
     public static List<String> options(String kafkaVersion) throws IOException, InterruptedException {
-        return options(OWN_JAVA, kafkaVersion);
+        return Files.exists(archivePath(kafkaVersion)) ? options(OWN_JAVA, kafkaVersion) : List.of(FIRST_COMPILER_ONLY);
     }
 
     /** Other JDKs get no archive, because an archive fits only the JDK that wrote it. */
@@ -32,8 +35,7 @@ public final class QuickStart {
      * The first call for a version runs a broker to write the archive, which takes some seconds.
      */
     private static synchronized Path archive(String kafkaVersion) throws IOException, InterruptedException {
-        Path archive =
-                BuildTree.itTarget().resolve("broker-" + kafkaVersion + "/classes-" + Runtime.version() + ".jsa");
+        Path archive = archivePath(kafkaVersion);
         if (!Files.exists(archive)
                 || BuildTree.brokerJars(kafkaVersion).stream().anyMatch(jar -> isNewer(jar, archive))) {
             Path part =
@@ -52,6 +54,10 @@ public final class QuickStart {
             Files.move(part, archive, StandardCopyOption.REPLACE_EXISTING);
         }
         return archive;
+    }
+
+    private static Path archivePath(String kafkaVersion) {
+        return BuildTree.itTarget().resolve("broker-" + kafkaVersion + "/classes-" + Runtime.version() + ".jsa");
     }
 
     private static boolean isNewer(Path one, Path other) {
