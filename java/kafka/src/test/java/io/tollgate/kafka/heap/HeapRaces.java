@@ -217,11 +217,26 @@ public final class HeapRaces {
 
     /** Kafka closes a log and deletes its files, while its clock is saved. */
     public static void deletion() {
+        deleteAfterDirectoryCalls(0);
+    }
+
+    /**
+     * Kafka deletes a log just when a save is about to create its file. A save asks for the log's
+     * directory three times, and the last time after it has checked that the log is open.
+     */
+    public static void deletionBeforeWrite() {
+        deleteAfterDirectoryCalls(3);
+    }
+
+    private static void deleteAfterDirectoryCalls(int count) {
         TinyBroker broker = new TinyBroker();
         try (FakeDisk disk = new FakeDisk()) {
             FakeLog clicks = logWithSaveDue(broker, disk);
             Path file = clicks.directory.resolve(IdleFile.NAME);
+            CountDownLatch calls = new CountDownLatch(count);
+            clicks.duringDirectoryCall = calls::countDown;
             Executable kafka = () -> {
+                calls.await();
                 broker.budget.events().closed(broker.tracked(clicks));
                 Files.deleteIfExists(file);
             };

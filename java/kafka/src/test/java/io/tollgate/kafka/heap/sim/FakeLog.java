@@ -56,6 +56,8 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     Predicate<FakeLog> beforeUnpacking = log -> true;
     /** Runs while the agent takes a view of this log, if a {@link TinyBroker} has opened it. */
     public Runnable duringView = () -> {};
+    /** Runs each time that the agent asks for this log's directory. */
+    public Runnable duringDirectoryCall = () -> {};
     /** Gets each producer ID that was forgotten, unless it is null. */
     public LongConsumer afterRemoval;
     /** Gets the bytes that each step of an eviction has freed. */
@@ -221,6 +223,7 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     @Override
     public Path directory() {
+        duringDirectoryCall.run();
         return directory;
     }
 
