@@ -88,8 +88,13 @@ class RealSizesIT {
 
     /** Lets all else grow to its full size first. */
     private void warmUp() throws Exception {
+        // This producer sends only once. A second request would reuse its verifications, and the
+        // agent counts those twice for a minute. That minute could end within a later comparison.
+        Transactional early = Transactional.start(client, "early", WIDE);
+        early.send();
+        early.begin();
+        early.commit();
         Transactional first = Transactional.start(client, "first", WIDE);
-        first.send();
         first.open();
         first.commit();
         Transactional narrow = Transactional.start(client, "narrow");
