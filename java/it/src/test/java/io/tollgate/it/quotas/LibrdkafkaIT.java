@@ -41,15 +41,9 @@ class LibrdkafkaIT {
         broker.close();
     }
 
-    /** Waits until the quota is full again, whatever ran before. */
-    private static void awaitFullQuota() throws InterruptedException {
-        Thread.sleep(1_000L * QUOTA.atOnce() / QUOTA.perSecond());
-    }
-
     @Test
     void transactions_refused_over_the_quota_can_be_aborted_and_leave_nothing() throws Exception {
         TransactionalIds.createUnseen(broker, PROGRAM + "-abandoned", 40);
-        awaitFullQuota();
         long producerIds = broker.producerIdCount();
         ClientRun run = ClientRun.of(broker, PROGRAM, "abandoned", new ClientProgram.Load(40, 1, 40));
         assertEquals(Map.of(), run.failures());
