@@ -14,8 +14,8 @@
   <description>Guards an unmodified Kafka broker against floods of producer IDs; one jar for -javaagent.</description>
 
   <properties>
-    <!-- The parent turns off the C2 compiler. The simulated floods run long enough to gain
-         from it. They gain most with less inlining than the default, because C2 then ends sooner. -->
+    <!-- The parent turns off the C2 compiler. These options leave it on, because the simulated
+         floods run long enough to gain from C2. They also limit inlining, to compile faster. -->
     <unit.jvm>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500</unit.jvm>
   </properties>
 

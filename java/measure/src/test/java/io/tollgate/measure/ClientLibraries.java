@@ -157,6 +157,7 @@ class ClientLibraries {
                 .property(Guarded.RATE, "7200")
                 .property(Guarded.BURST, "0")
                 .property("max.connections", "16")
+                // Otherwise max.connections would also be the limit of this listener.
                 .property("listener.name.client.max.connections", "1000")
                 .property("listener.security.protocol.map", "CLIENT:PLAINTEXT,CONTROLLER:PLAINTEXT,UNUSED:PLAINTEXT");
         BrokerProcess crowded = settings.build();
@@ -186,6 +187,7 @@ class ClientLibraries {
             run.assertDelivered();
             assertMostWaited(run, throttled);
             assertEquals(TRANSACTIONS.producers(), Log.producerIds(broker, program + "-transactions"));
+            // Some other libraries add partitions with their first batch, and are refused there.
             if (program.equals("confluent-kafka")) {
                 assertEquals(
                         Set.of(Errors.CONCURRENT_TRANSACTIONS.name()),

@@ -17,8 +17,8 @@ public final class QuickStart {
     private QuickStart() {}
 
     /**
-     * Returns the options for one of Kafka's tools, on the JDK that runs this. A tool gets an archive
-     * only if a broker has needed it, because writing one takes longer than a tool would save.
+     * Returns the options for one of Kafka's tools, on the JDK that runs this. A tool uses the
+     * class archive only if it exists already, because writing it takes longer than a tool saves.
      */
     public static List<String> options(String kafkaVersion) throws IOException, InterruptedException {
         return Files.exists(archivePath(kafkaVersion)) ? options(OWN_JAVA, kafkaVersion) : List.of(FIRST_COMPILER_ONLY);

@@ -31,10 +31,14 @@ class OldProducersIT {
     /** New producer IDs per hour. No further token comes while this test runs. */
     private static final int RATE = 5;
 
+    /** The number of simulated producers that keep writing to the same partition. */
     private static final int ACTIVE = Size.of(100, 2_000);
+    /** The number of real KafkaProducers. They keep writing to the same partition, too. */
     private static final int REAL = Size.of(2, 20);
-    private static final int PARTITIONS = 4;
+    /** The number of producers in each other group. */
     private static final int EACH = 10;
+
+    private static final int PARTITIONS = 4;
 
     // The first ID of each group of producers.
     private static final long TO_OTHER_PARTITION = 1_000;

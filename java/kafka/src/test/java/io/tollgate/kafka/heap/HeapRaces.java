@@ -89,7 +89,8 @@ public final class HeapRaces {
 
     /**
      * Kafka empties a log just when a batch is about to remove entries. A scheduler rarely hits
-     * that moment by chance. The first two views are for the round and for the log's cutoff.
+     * that moment by chance. So Kafka waits for the agent's third view of the log: the first view
+     * plans the round, the second chooses the entries, and the third belongs to their removal.
      */
     public static void truncationInBatch() {
         truncateAfterViews(3);
