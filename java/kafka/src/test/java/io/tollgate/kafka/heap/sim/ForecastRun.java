@@ -27,7 +27,9 @@ final class ForecastRun implements AutoCloseable {
     private static final double BURST = 0.1;
 
     private static final long BUDGET_BYTES = 400_000;
-    private static final int LARGEST_ENTRY_BYTES = 70;
+    /** The size of a packed entry of weight 2, with its share of the index, rounded up. */
+    private static final int LARGE_ENTRY_BYTES = 76;
+
     private static final Sender LEAK = Sender.of("leak", 1).withClientId("orders-sink");
 
     enum Habit {
@@ -52,8 +54,8 @@ final class ForecastRun implements AutoCloseable {
     }
 
     /**
-     * @param weight see {@link FakeLog#weight}. With 2, an entry has the 70 bytes that heap.md
-     *     allows
+     * @param weight see {@link FakeLog#weight}. With 2, an entry takes a little more than the 70
+     *     bytes that heap.md allows
      * @param fillMs in which the flood would reach the step's threshold if nothing expired
      * @param level Kafka's expiration, in that time. Below 1 the state levels off in time
      */
@@ -135,6 +137,8 @@ final class ForecastRun implements AutoCloseable {
             checkTimes(broker.machine.nowMs);
             checkLogMessages();
         } else {
+            long peak = readings.stream().mapToLong(Reading::percent).max().orElseThrow();
+            assertTrue(peak <= 66, "the flood should stay below two thirds, but the gauge showed " + peak);
             assertEquals(List.of(), warnings());
             assertEquals(List.of(), readings.stream().filter(it -> it.inMs >= 0).toList());
         }
@@ -145,9 +149,7 @@ final class ForecastRun implements AutoCloseable {
     private double producersToThreshold() {
         return switch (drawn.habit) {
             case WRITES ->
-                (double) BUDGET_BYTES
-                        / (drawn.weight == 1 ? FakeLog.PACKED_BYTES : LARGEST_ENTRY_BYTES)
-                        / drawn.replicas;
+                (double) BUDGET_BYTES / (drawn.weight == 1 ? FakeLog.PACKED_BYTES : LARGE_ENTRY_BYTES) / drawn.replicas;
             case LEAVES_OPEN -> 2.0 * BUDGET_BYTES / ObjectSizes.HERE.openTransaction() / drawn.replicas;
             case TAKES_TRANSACTIONAL_ID ->
                 2.0
