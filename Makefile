@@ -88,9 +88,11 @@ test-ci: ## What CI runs after that, with more tools
 	@scripts/check-tools ci
 	@$(call parts,$(CI_COMPUTES),$(CI_WAITS))
 
+# Beside hours of busy brokers, a Rust test gets a small share of a processor. So it needs a longer
+# limit than scripts/time-limit's own.
 test-all: ## All tests, for a release: takes hours, and resumes
 	@scripts/check-tools all
-	@$(call parts,$(ALL_COMPUTES),$(ALL_WAITS),$(ALL_ALONE)) RESUME=1
+	@TEST_LIMIT_S=$(or $(TEST_LIMIT_S),14400) $(call parts,$(ALL_COMPUTES),$(ALL_WAITS),$(ALL_ALONE)) RESUME=1
 
 test-compat: build lib broker-jars ## What worked with an older release still works
 	tests/compat/run
