@@ -8,11 +8,10 @@ import io.tollgate.it.agent.Guarded;
 import io.tollgate.measure.LogProbeMBean.Neighbour;
 import io.tollgate.measure.LogProbeMBean.Waits;
 import java.nio.file.Path;
-import java.util.DoubleSummaryStatistics;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -41,7 +40,7 @@ class HeapNeighbour {
             assertTrue(Guarded.total(guarded.broker(), "PackedEntries") > MILLION);
             Probed.assertNothingLost(guarded.broker());
         }
-        PART.writeParagraph(text(ofStock, ofGuarded));
+        PART.writeTable(table(ofStock, ofGuarded));
         ofGuarded.forEach((other, waits) -> assertTrue(waits.longestWaitMs() <= MOST_WAIT_MS, other + ": " + waits));
     }
 
@@ -58,24 +57,21 @@ class HeapNeighbour {
         return waits;
     }
 
-    private static String text(Map<Neighbour, Waits> stock, Map<Neighbour, Waits> guarded) {
-        List<String> waits = Stream.of(Neighbour.values())
-                .map(other -> format(
-                        "It is %2$,d ms if that log %1$s.",
-                        WORDS.get(other), guarded.get(other).longestWaitMs()))
-                .toList();
-        long ofStock =
-                stock.values().stream().mapToLong(Waits::longestWaitMs).max().orElseThrow();
-        return format(
-                "The longest wait depends on the large log. %s On a stock broker, it is %,d ms. An append takes %s µs"
-                        + " (stock: %s).",
-                String.join(" ", waits), ofStock, micros(guarded), micros(stock));
+    private static List<List<String>> table(Map<Neighbour, Waits> stock, Map<Neighbour, Waits> guarded) {
+        List<List<String>> rows = new ArrayList<>();
+        rows.add(List.of("the large partition", "longest wait (stock), ms", "CPU time of an append (stock), µs"));
+        for (Neighbour other : Neighbour.values()) {
+            Waits ofStock = stock.get(other);
+            Waits ofGuarded = guarded.get(other);
+            rows.add(List.of(
+                    WORDS.get(other),
+                    format("%,d (%,d)", ofGuarded.longestWaitMs(), ofStock.longestWaitMs()),
+                    format("%.1f (%.1f)", appendMicros(ofGuarded), appendMicros(ofStock))));
+        }
+        return rows;
     }
 
-    private static String micros(Map<Neighbour, Waits> side) {
-        DoubleSummaryStatistics micros = side.values().stream()
-                .mapToDouble(waits -> waits.took().cpuMs() * 1_000 / PRODUCERS)
-                .summaryStatistics();
-        return format("%.1f to %.1f", micros.getMin(), micros.getMax());
+    private static double appendMicros(Waits waits) {
+        return waits.took().cpuMs() * 1_000 / PRODUCERS;
     }
 }
