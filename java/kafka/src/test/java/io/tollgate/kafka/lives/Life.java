@@ -164,7 +164,7 @@ final class Life {
         long leakOffset = partition.stock.endOffset();
         for (int wave = 0; wave < 4; wave++) {
             logs.replicate(partition, partition.clients.flood(LEAK_WAVE, 0), null);
-            logs.quietMinutes(settings.minIdleMinutes + 1);
+            logs.quietMinutesOnBothClocks(settings.minIdleMinutes + 1);
         }
         broker.cleanFiles(null);
         broker.cleanFiles(new Crash(0, null));

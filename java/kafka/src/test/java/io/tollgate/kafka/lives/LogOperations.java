@@ -15,6 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class LogOperations {
     static final long HOUR_MS = 3_600_000;
 
+    private static final long MINUTE_MS = 60_000;
+
     private final Twins twins;
     private final Broker broker;
     private final Dice dice;
@@ -191,8 +193,20 @@ final class LogOperations {
         expire(partition, crash);
     }
 
+    /** Lets time pass on the agent's monotonic clock, while the wall clock stands still. */
     void quietMinutes(int minutes) throws Exception {
         for (int left = minutes; left >= 0; left--) {
+            broker.tick();
+        }
+    }
+
+    /**
+     * Lets time pass on the wall clock, too. A transactional entry becomes idle only then, because
+     * a marker changes its timestamp but not its offset.
+     */
+    void quietMinutesOnBothClocks(int minutes) throws Exception {
+        for (int left = minutes; left >= 0; left--) {
+            broker.setClock(broker.nowMs() + MINUTE_MS);
             broker.tick();
         }
     }
