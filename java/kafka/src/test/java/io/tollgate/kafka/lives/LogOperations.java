@@ -201,8 +201,9 @@ final class LogOperations {
     }
 
     /**
-     * Lets time pass on the wall clock, too. A transactional entry becomes idle only then, because
-     * a marker changes its timestamp but not its offset.
+     * Lets time pass on the agent's monotonic clock and on the wall clock. A transactional entry
+     * needs both to become idle: a transaction marker changes only the entry's timestamp, so the
+     * agent also compares that timestamp with the wall clock.
      */
     void quietMinutesOnBothClocks(int minutes) throws Exception {
         for (int left = minutes; left >= 0; left--) {

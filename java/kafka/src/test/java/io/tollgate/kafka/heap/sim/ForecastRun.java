@@ -54,8 +54,8 @@ final class ForecastRun implements AutoCloseable {
     }
 
     /**
-     * @param weight see {@link FakeLog#weight}. With 2, an entry takes a little more than the 70
-     *     bytes that heap.md allows
+     * @param weight see {@link FakeLog#weight}. With 2, a packed entry takes about 75 bytes. That
+     *     tests heap.md, which promises a timely alert for entries of up to 70 bytes
      * @param fillMs in which the flood would reach the step's threshold if nothing expired
      * @param level Kafka's expiration, in that time. Below 1 the state levels off in time
      */
