@@ -88,8 +88,8 @@ test-ci: ## What CI runs after that, with more tools
 	@scripts/check-tools ci
 	@$(call parts,$(CI_COMPUTES),$(CI_WAITS))
 
-# Beside hours of busy brokers, a Rust test gets a small share of a processor. So it needs a longer
-# limit than scripts/time-limit's own.
+# The Rust tests run at a low priority while brokers keep the processors busy for hours. So each test
+# program gets four hours, instead of the usual limit of scripts/time-limit.
 test-all: ## All tests, for a release: takes hours, and resumes
 	@scripts/check-tools all
 	@TEST_LIMIT_S=$(or $(TEST_LIMIT_S),14400) $(call parts,$(ALL_COMPUTES),$(ALL_WAITS),$(ALL_ALONE)) RESUME=1
