@@ -160,6 +160,9 @@ final class Life {
         Partition partition = logs.anyPartition();
         broker.tell("crash in a steady leak", partition.name);
         broker.change(settings.usual());
+        // The leak takes up to 68 minutes. An expired entry never counts as active, so a short
+        // expiration would hide a fault.
+        broker.setExpiration(settings.expirationInFileMs);
         logs.letAllExpire(partition);
         long leakOffset = partition.stock.endOffset();
         for (int wave = 0; wave < 4; wave++) {
