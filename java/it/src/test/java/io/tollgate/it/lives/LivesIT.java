@@ -56,6 +56,7 @@ class LivesIT {
             "retention",
             "crash",
             "crash in a steady leak",
+            "transactional wave of a leak",
             "truncation without the agent",
             "removal",
             "safe removal",

@@ -41,7 +41,7 @@ final class Clients {
     /** Whether clients choose times and IDs that no clock and no broker would. */
     final boolean areOdd;
 
-    private final boolean haveTransactions;
+    final boolean haveTransactions;
     private final List<Producer> producers = new ArrayList<>();
     /** Some producers of the floods, which may come back. */
     private final List<Producer> flooders = new ArrayList<>();
@@ -117,7 +117,11 @@ final class Clients {
 
     /** @param ageMs of its records, as when a new replica fetches an old log */
     List<RawBatch> flood(int count, long ageMs) {
-        boolean isTransactional = haveTransactions && random.nextInt(6) == 0;
+        return flood(count, ageMs, haveTransactions && random.nextInt(6) == 0);
+    }
+
+    /** Returns one batch of each of {@code count} new producers, with its marker if it has one. */
+    List<RawBatch> flood(int count, long ageMs, boolean isTransactional) {
         List<RawBatch> batches = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             Producer producer = new Producer(nextId++, isTransactional);

@@ -166,7 +166,10 @@ final class Life {
         logs.letAllExpire(partition);
         long leakOffset = partition.stock.endOffset();
         for (int wave = 0; wave < 4; wave++) {
-            logs.replicate(partition, partition.clients.flood(LEAK_WAVE, 0), null);
+            // The idle time of a transactional entry has its own rule, so half of the waves test it.
+            boolean isTransactional = partition.clients.haveTransactions && wave % 2 == 0;
+            twins.saw("transactional wave of a leak", isTransactional ? 1 : 0);
+            logs.replicate(partition, partition.clients.flood(LEAK_WAVE, 0, isTransactional), null);
             logs.quietMinutesOnBothClocks(settings.minIdleMinutes + 1);
         }
         broker.cleanFiles(null);
