@@ -19,6 +19,9 @@ import io.tollgate.kafka.jvm.Jvm;
  * background thread uses this class, once in each pass (<i>tick</i>).
  */
 final class UsageCounter {
+    /** The milliseconds between two readings of the replica counts, while the heap has room. */
+    private static final long CALM_REPLICAS_MS = 60_000;
+
     private final Jvm jvm;
     private final Brokers brokers;
     private final TrackedLogs logs;
@@ -32,6 +35,8 @@ final class UsageCounter {
     private final RecentGrowth unpacks = new RecentGrowth();
     private Policy countedWith = Policy.OFF;
     private boolean isHeapFilling;
+    private int maxReplicas = 1;
+    private long replicasReadMs = Long.MIN_VALUE / 2;
 
     UsageCounter(
             Jvm jvm,
@@ -90,23 +95,34 @@ final class UsageCounter {
      */
     void countOtherState(Plan latest, long nowMs) {
         double failoverFactor = coordinators.update(latest, nowMs);
+        boolean isHeapNearlyFull = readCollector(latest.policy(), nowMs);
+        readReplicasIfDue(latest, nowMs);
         long unpacked = usage.unpacks();
         usage.set(new TickReadings(
                 unpacked - unpacks.within(Plan.WORKING_SET_WINDOW_MS, unpacked, nowMs),
                 ledger.admittedEntryBytes(latest.policy(), nowMs),
-                maxReplicas(),
+                maxReplicas,
                 failoverFactor,
-                readCollector(latest.policy(), nowMs),
+                isHeapNearlyFull,
                 ledger.takeHasHeavyTransactionalProducer()));
         diagnostics.observe(latest.policy(), nowMs);
     }
 
-    private int maxReplicas() {
-        int max = 1;
-        for (TrackedLog log : logs.open()) {
-            max = Math.max(max, brokers.replicasIfLeader(log.state()));
+    /**
+     * Reads the largest replica count of the partitions that this broker leads. That asks Kafka
+     * about each log, and the count only matters when memory is short. So until then, most ticks
+     * skip it.
+     */
+    private void readReplicasIfDue(Plan latest, long nowMs) {
+        boolean hasRoom = usage.isBelowBudget(latest.policy().limits()) && !latest.isOverBudget() && !isHeapFilling;
+        if (hasRoom && nowMs - replicasReadMs < CALM_REPLICAS_MS) {
+            return;
         }
-        return max;
+        replicasReadMs = nowMs;
+        maxReplicas = 1;
+        for (TrackedLog log : logs.open()) {
+            maxReplicas = Math.max(maxReplicas, brokers.replicasIfLeader(log.state()));
+        }
     }
 
     /**

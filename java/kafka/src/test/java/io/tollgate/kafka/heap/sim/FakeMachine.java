@@ -52,6 +52,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     public volatile boolean isStarting;
     public int measurements;
+    /** How often the budget has asked for a partition's replica count. */
+    public int replicaLookups;
     /** Whether this Kafka keeps its transactional IDs in an unknown way. */
     public boolean hasUnknownCoordinator;
     /** Whether the agent gets real threads, which wait by the real clock. */
@@ -166,6 +168,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     @Override
     public int replicasIfLeader(ProducerState log) {
+        replicaLookups++;
         return ((FakeLog) log).replicas;
     }
 
