@@ -120,20 +120,12 @@ public final class SnapshotShares {
 
     /** Removes the accounts of the partitions that have left this broker. */
     void sweep(Collection<TrackedLog> logs) {
-        // Each log gets an account when it loads, so equal counts mean that none has left.
-        if (accountCount() == logs.size()) {
-            return;
-        }
         Set<Partition> present =
                 logs.stream().map(log -> Partition.of(log.state())).collect(Collectors.toSet());
         synchronized (this) {
             accounts.keySet().retainAll(present);
             totalEntries = accounts.values().stream().mapToLong(Latest::entries).sum();
         }
-    }
-
-    private synchronized int accountCount() {
-        return accounts.size();
     }
 
     /**

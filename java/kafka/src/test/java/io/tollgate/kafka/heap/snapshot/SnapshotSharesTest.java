@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.kafka.heap.BudgetProbe;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.LogOnDisk;
 import io.tollgate.kafka.heap.sim.Simulation;
@@ -189,13 +190,20 @@ class SnapshotSharesTest {
         assertTrue(producers.values().stream().mapToInt(count -> count).sum() > BOUND);
     }
 
-    @Test
-    void a_partition_that_has_left_gives_its_share_back() throws IOException {
+    @ParameterizedTest(name = "{0} new partitions without a snapshot")
+    @ValueSource(ints = {0, LOGS / 2})
+    void a_partition_that_has_left_gives_its_share_back(int created) throws IOException {
         fillSnapshots();
+        for (int i = 0; i < created; i++) {
+            FakeLog log = new FakeLog("new-" + i);
+            budget.events().opened(log.in(budget), log, () -> false);
+        }
         List<LogOnDisk> leaving = logs.subList(0, LOGS / 2);
         leaving.forEach(log -> budget.events().closed(log.log.in(budget)));
         leaving.clear();
         addProducers(logs.get(0), Simulation.UNPACKED / 2);
+        // Without packed entries, a log's snapshot is whole whatever the accounts say.
+        probe().packer().packDownTo(0);
         roll(logs.get(0));
         assertEquals(Simulation.UNPACKED / 2, logs.get(0).entriesInSnapshot());
     }
