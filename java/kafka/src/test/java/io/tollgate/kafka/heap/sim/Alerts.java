@@ -12,6 +12,8 @@ final class Alerts {
     int notifications;
     /** Since when at least one of them fires. */
     int since;
+    /** When the first of them began to fire. */
+    int first = NEVER;
 
     private int lastAt70 = NEVER;
     private int lastAt40 = NEVER;
@@ -32,6 +34,7 @@ final class Alerts {
 
         if (!fires() && (isNear || expects)) {
             since = tick;
+            first = notifications == 0 ? tick : first;
         }
         notifications += isNear && !nearLimit ? 1 : 0;
         notifications += expects && !expectsHarm ? 1 : 0;
