@@ -109,9 +109,13 @@ final class UsageCounter {
     }
 
     /**
-     * Reads the largest replica count of the partitions that this broker leads. That asks Kafka
-     * about each log, and the count only matters when memory is short. So until then, most ticks
-     * skip it.
+     * Reads the largest replica count of the partitions that this broker leads. The count says how
+     * much state clients may add when memory is short.
+     *
+     * <p>A reading asks Kafka about each log, which is slow with thousands of them. So it happens
+     * only once a minute while the heap has room: nothing is packed, the state would fit into the
+     * budget even after a failover, and the heap is not filling. Otherwise it happens in each tick.
+     * Call {@link #readCollector} first, which finds out whether the heap is filling.
      */
     private void readReplicasIfDue(Plan latest, long nowMs) {
         boolean hasRoom = usage.isBelowBudget(latest.policy().limits()) && !latest.isOverBudget() && !isHeapFilling;

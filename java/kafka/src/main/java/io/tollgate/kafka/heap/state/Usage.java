@@ -34,7 +34,8 @@ public final class Usage {
      *     total minus this number gives {@link UsageSnapshot#recentUnpacks}
      * @param admittedEntryBytes the packed size of the entries that this broker's clients have
      *     recently added
-     * @param maxReplicas the largest replica count of the partitions that this broker leads
+     * @param maxReplicas the largest replica count of the partitions that this broker leads. While
+     *     the heap has room, it can be about a minute old
      * @param failoverFactor the factor by which the coordinator's state would grow in a failover
      * @param hasHeavyTransactionalProducer whether one of the heaviest clients has just sent a
      *     transactional request that adds state
