@@ -120,7 +120,10 @@ final class Clients {
         return flood(count, ageMs, haveTransactions && random.nextInt(6) == 0);
     }
 
-    /** Returns one batch of each of {@code count} new producers, with its marker if it has one. */
+    /**
+     * Returns one batch from each of {@code count} new producers. A transactional batch is followed
+     * by the marker that ends its transaction.
+     */
     List<RawBatch> flood(int count, long ageMs, boolean isTransactional) {
         List<RawBatch> batches = new ArrayList<>();
         for (int i = 0; i < count; i++) {

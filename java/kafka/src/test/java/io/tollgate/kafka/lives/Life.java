@@ -160,13 +160,14 @@ final class Life {
         Partition partition = logs.anyPartition();
         broker.tell("crash in a steady leak", partition.name);
         broker.change(settings.usual());
-        // The leak takes up to 68 minutes. An expired entry never counts as active, so a short
-        // expiration would hide a fault.
+        // The leak takes up to 68 minutes, and its entries must not expire meanwhile. Otherwise the
+        // crash could not bring them back, and the check below would have nothing to find.
         broker.setExpiration(settings.expirationInFileMs);
         logs.letAllExpire(partition);
         long leakOffset = partition.stock.endOffset();
         for (int wave = 0; wave < 4; wave++) {
-            // The idle time of a transactional entry has its own rule, so half of the waves test it.
+            // A transactional entry is idle only if its timestamp is old, too. Every second wave
+            // tests that rule.
             boolean isTransactional = partition.clients.haveTransactions && wave % 2 == 0;
             twins.saw("transactional wave of a leak", isTransactional ? 1 : 0);
             logs.replicate(partition, partition.clients.flood(LEAK_WAVE, 0, isTransactional), null);

@@ -12,7 +12,7 @@ final class Alerts {
     int notifications;
     /** Since when at least one of them fires. */
     int since;
-    /** When the first of them began to fire. */
+    /** The tick of the first notification. */
     int first = NEVER;
 
     private int lastAt70 = NEVER;

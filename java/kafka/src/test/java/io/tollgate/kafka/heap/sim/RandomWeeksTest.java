@@ -102,8 +102,11 @@ class RandomWeeksTest {
      * A leak is over when its state drains to under 40 %, or has been under 70 % for three days.
      * If it comes back, as after a weekend, it may alert again. The counts show how often it does.
      *
-     * @param firstAlert the tick of the first alert. Growth that lasts for 60 hours is a leak even
-     *     below two thirds
+     * <p>A leak normally begins when the state exceeds two thirds. But the forecast also reports
+     * growth below that, if it has lasted for 60 hours. So the first alert begins a leak, too,
+     * unless the state is still under 40 %, where a leak would count as over at once.
+     *
+     * @param firstAlert the tick of the first alert
      */
     private static long leaks(double[] levels, int end, int firstAlert) {
         int leaks = 0;
