@@ -150,6 +150,12 @@ public final class Brokers {
         return true;
     }
 
+    /** Removes a dynamic setting of all brokers. */
+    static void unset(Admin admin, String setting) throws Exception {
+        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""),
+                List.of(new AlterConfigOp(new ConfigEntry(setting, null), AlterConfigOp.OpType.DELETE)))).all().get(5, TimeUnit.SECONDS);
+    }
+
     static boolean kafkaConfigs(String... arguments) {
         ConfigCommand.main(Stream.concat(Stream.of("--bootstrap-server", "127.0.0.1:" + port, "--entity-type", "users"), Stream.of(arguments)).toArray(String[]::new));
         return true;
@@ -233,6 +239,12 @@ public final class Brokers {
         // Without a new setting, these four brokers would only repeat the checks of the first release.
         if (promised.stream().anyMatch(line -> line[0].equals("setting"))) {
             settings(promised);
+        }
+        for (String[] line : promised) {
+            // First, because a broker deletes the file of idle times when that is a day old.
+            if (line[0].equals("idle") && arguments.length > 2) {
+                IdleData.check(Path.of(arguments[2]), Integer.parseInt(line[2]));
+            }
         }
         defaults(promised, arguments.length > 2 ? Path.of(arguments[2]) : null);
         for (String[] line : promised) {

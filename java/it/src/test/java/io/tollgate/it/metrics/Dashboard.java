@@ -2,10 +2,14 @@ package io.tollgate.it.metrics;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.tollgate.it.broker.BuildTree;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 
 /** The Grafana dashboard of examples/prometheus. */
@@ -16,36 +20,57 @@ final class Dashboard {
     /** Its panel is empty while there is no forecast. */
     static final String FORECAST = "tollgate_heap_next_step_seconds";
 
+    private static final Path FILE = Exporter.EXAMPLES.resolve("grafana-dashboard.json");
+
     private Dashboard() {}
+
+    /** @return its file, and those of the releases in tests/compat, which today's rules must serve, too */
+    static List<Path> withReleases() throws IOException {
+        try (Stream<Path> releases = Files.list(BuildTree.repository().resolve("tests/compat"))) {
+            Stream<Path> released =
+                    releases.map(release -> release.resolve(FILE.getFileName())).filter(Files::exists);
+            return Stream.concat(Stream.of(FILE), released).toList();
+        }
+    }
 
     /** @return its queries, with values in place of Grafana's variables */
     static Set<String> queries() throws IOException {
-        return new LinkedHashSet<>(queriesIn(panels()));
+        return queries(FILE);
+    }
+
+    static Set<String> queries(Path file) throws IOException {
+        return new LinkedHashSet<>(queriesIn(panels(file)));
     }
 
     /** @return the queries of the panel with this title */
     static List<String> queriesOf(String title) throws IOException {
-        for (JsonNode panel : panels()) {
+        return queriesOf(FILE, title);
+    }
+
+    static List<String> queriesOf(Path file, String title) throws IOException {
+        for (JsonNode panel : panels(file)) {
             if (panel.get("title").asText().equals(title)) {
                 return queriesIn(panel);
             }
         }
-        throw new IllegalArgumentException("no panel has the title " + title);
+        throw new IllegalArgumentException("no panel of " + file + " has the title " + title);
     }
 
     /** @return the titles of the tiles in the first row, in their order */
     static List<String> firstRow() throws IOException {
-        return StreamSupport.stream(panels().spliterator(), false)
+        return firstRow(FILE);
+    }
+
+    static List<String> firstRow(Path file) throws IOException {
+        return StreamSupport.stream(panels(file).spliterator(), false)
                 .skip(1)
                 .takeWhile(panel -> !panel.get("type").asText().equals("row"))
                 .map(panel -> panel.get("title").asText())
                 .toList();
     }
 
-    private static JsonNode panels() throws IOException {
-        return new ObjectMapper()
-                .readTree(Exporter.EXAMPLES.resolve("grafana-dashboard.json").toFile())
-                .get("panels");
+    private static JsonNode panels(Path file) throws IOException {
+        return new ObjectMapper().readTree(file.toFile()).get("panels");
     }
 
     private static List<String> queriesIn(JsonNode part) {
