@@ -49,7 +49,7 @@
 //!
 //! Each principal keeps the memory that it had reserved. The memory that the limits of single names
 //! took stays reserved, too, for the limits that the host sets within a window. A further restart
-//! keeps the unused part only if the engine has had no call in between.
+//! within that window keeps the unused part, and begins a new window.
 //!
 //! # Older versions
 //!

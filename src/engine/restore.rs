@@ -304,12 +304,10 @@ impl Engine {
         let principals = self.principals();
         let with_slots =
             principals.filter_map(|principal| Some((self.registry.slot(principal.id)?, principal)));
-        let mut last_call_ms = 0;
         writer.list(with_slots, |writer, (slot, principal)| {
-            last_call_ms = last_call_ms.max(slot.last_call_ms.load(Relaxed));
             self.write_principal(writer, slot, &principal, window);
         });
-        writer.numbers([self.limits.bytes_to_save(last_call_ms, window)]);
+        writer.numbers([self.limits.bytes_to_save(window)]);
         writer.finish().ok_or_else(|| out_of_memory("a snapshot", max_bytes))
     }
 

@@ -213,3 +213,45 @@ fn a_tenant_keeps_its_unused_memory_although_a_flood_goes_on() {
         fill_and_empty(&limiter);
     }
 }
+
+#[test]
+fn restarts_within_a_window_keep_the_room_for_own_limits() {
+    let clock = TestClock::default();
+    let settings = builder(&clock).key_limit(1_000_000).max_memory_bytes(1 << 20);
+    let set_own_limits = |limiter: &KeyLimiter| {
+        (0..200).filter(|&tenant| limiter.set_key_limit(tenant, Some(1)).is_ok()).count()
+    };
+    let mut keys = 0..;
+    let mut flood = |limiter: &KeyLimiter| {
+        assert!(keys.any(|key: u64| limiter.check("flood", key).is_err()));
+    };
+    let mut limiter = settings.clone().build().unwrap();
+    assert_eq!(set_own_limits(&limiter), 200);
+    for uptime_ms in [1, 60_000, WINDOW_MS / 2, WINDOW_MS - 1, 60_000] {
+        limiter = settings.clone().restore(&limiter.snapshot().unwrap()).unwrap();
+        clock.pass(uptime_ms);
+        flood(&limiter);
+    }
+    assert_eq!(set_own_limits(&limiter), 200);
+}
+
+#[test]
+fn the_room_for_dropped_limits_never_grows_and_ends_after_a_window_without_a_restart() {
+    let clock = TestClock::default();
+    let settings = builder(&clock).key_limit(10);
+    let restart = |limiter: &KeyLimiter| settings.clone().restore(&limiter.snapshot().unwrap()).unwrap();
+    let mut limiter = settings.clone().build().unwrap();
+    let empty_bytes = limiter.memory_bytes();
+    (0..200).for_each(|tenant| limiter.set_key_limit(tenant, Some(1)).unwrap());
+    let bytes = limiter.memory_bytes();
+    for _ in 0..10 {
+        limiter = restart(&limiter);
+        (0..100).for_each(|tenant| limiter.set_key_limit(tenant, Some(1)).unwrap());
+        clock.pass(WINDOW_MS / 2);
+        assert_eq!(limiter.memory_bytes(), bytes);
+    }
+    // No call has cleaned up before this save.
+    limiter = restart(&limiter);
+    clock.pass(LONGEST_MS);
+    assert_eq!(restart(&limiter).memory_bytes(), empty_bytes);
+}

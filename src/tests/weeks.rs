@@ -296,11 +296,12 @@ impl Service {
         );
         self.silent_tenants = 0;
         self.restart(tenant);
-        let restarts_often = self.random.below(2) == 0;
-        for _ in 0..6 {
+        // Each of these restarts renews the memory that is reserved for limits.
+        let quick_restarts = one_of(&mut self.random, &[0, 6]);
+        for period in 0..quick_restarts + 6 {
             self.idle(PERIOD_MS);
             self.call(tenant, 0);
-            if restarts_often {
+            if period < quick_restarts {
                 self.restart(tenant);
             }
         }

@@ -96,12 +96,10 @@ impl Limits {
 
     /// Returns the bytes that an engine which loads a snapshot of this one must set aside, so that
     /// the host can set the own limits of names again. These are the bytes that those limits take
-    /// now. The unexpired bytes of `reserved` count too, but only if no principal was used after
-    /// they were set aside: `last_call_ms` is the time of the latest use.
-    pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
-        // Besides the bytes in use, an engine that has been idle since its own restore passes on
-        // the bytes that are still set aside.
-        self.reserved.as_ref().map_or(0, |reserved| reserved.bytes_to_save(last_call_ms, window))
+    /// now, and those that are still set aside for them.
+    pub(super) fn bytes_to_save(&self, window: Window) -> u64 {
+        let unexpired = self.reserved.as_ref().filter(|reserved| window.is_live(reserved.restored_ms));
+        unexpired.map_or(0, |reserved| reserved.memory.bytes())
             + self.own.sum(|entry| entry.reservation.memory.bytes())
     }
 

@@ -6,6 +6,9 @@
 //!
 //! Setting a principal's limits takes their bytes from this reservation. The host may never set
 //! them all, so the rest expires one window after the restore.
+//!
+//! A snapshot stores only a number of bytes, so each restore begins a new window for what is left.
+//! The rest therefore stays reserved until the host has run for a whole window.
 
 use crate::memory::NameMemory;
 use crate::ring::Window;
@@ -18,21 +21,6 @@ pub(in crate::engine) struct ReservedForLimits {
 }
 
 impl ReservedForLimits {
-    /// Returns the bytes that are still set aside, for a snapshot to pass on to the next restore.
-    /// Returns 0 if the reservation has expired, or if any principal was used after the restore:
-    /// `last_call_ms` is the time of the latest use.
-    pub(super) fn bytes_to_save(&self, last_call_ms: u64, window: Window) -> u64 {
-        // A snapshot has no field for the expiry time, so each restore keeps the bytes for a whole
-        // new window. If every snapshot passed them on, frequent restarts would keep them for ever.
-        // But an engine that is still unused passes them on, since its host may not have set the
-        // limits yet.
-        if last_call_ms <= self.restored_ms && window.is_live(self.restored_ms) {
-            self.memory.bytes()
-        } else {
-            0
-        }
-    }
-
     /// Frees the rest of the reservation if a window has passed since the restore.
     pub(in crate::engine) fn free_if_expired(&self, window: Window) {
         let bytes = self.memory.bytes();
