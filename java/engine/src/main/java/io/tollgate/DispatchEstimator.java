@@ -61,7 +61,7 @@ public final class DispatchEstimator extends NativeObject {
     public void recordPush(long messages, long entries) {
         ensureNotNegative("messages", messages);
         ensureNotNegative("entries", entries);
-        ensureOpen();
+        long handle = openHandle();
         try {
             recordPush(handle, messages, entries);
         } finally {
@@ -71,7 +71,7 @@ public final class DispatchEstimator extends NativeObject {
 
     /** Returns the average number of messages per entry; NaN before the first push. */
     public double average() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return average(handle);
         } finally {
@@ -81,7 +81,7 @@ public final class DispatchEstimator extends NativeObject {
 
     /** Returns whether the average decides how much is read. */
     public boolean isPrecise() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return isPrecise(handle);
         } finally {
@@ -100,7 +100,7 @@ public final class DispatchEstimator extends NativeObject {
      */
     public int entriesToRead(long permits, int readBatchSize) {
         ensureNotNegative("read_batch_size", readBatchSize);
-        ensureOpen();
+        long handle = openHandle();
         try {
             return entriesToRead(handle, permits, readBatchSize);
         } finally {
@@ -114,7 +114,7 @@ public final class DispatchEstimator extends NativeObject {
      * push.
      */
     public String toJson() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return toJson(handle);
         } finally {

@@ -37,7 +37,7 @@ public final class Gcra extends NativeObject {
      * @return 0 if it was taken; otherwise the milliseconds until there is a token, at least 1
      */
     public long charge(long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return charge(handle, nowMs);
         } finally {
@@ -47,7 +47,7 @@ public final class Gcra extends NativeObject {
 
     /** Returns the tokens now, with fractions: from 0 to the capacity. Changes nothing. */
     public double tokens(long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return tokens(handle, nowMs);
         } finally {

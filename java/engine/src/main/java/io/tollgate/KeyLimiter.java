@@ -149,7 +149,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private long decide(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return check(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock));
         } finally {
@@ -203,7 +203,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private boolean isActive(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return isActive(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock));
         } finally {
@@ -262,7 +262,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private boolean forget(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return forget(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock));
         } finally {
@@ -290,7 +290,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private long remaining(byte[] tenantBytes, long tenant) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return remaining(handle, tenantBytes, tenant, ClockReading.of(clock));
         } finally {
@@ -318,7 +318,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private Usage usage(byte[] tenantBytes, long tenant) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return TenantUsages.one(usage(handle, tenantBytes, tenant, ClockReading.of(clock)));
         } finally {
@@ -337,7 +337,7 @@ public final class KeyLimiter extends NativeObject {
      */
     public void forEachTenant(BiConsumer<Object, Usage> visit) {
         Objects.requireNonNull(visit, "visit");
-        ensureOpen();
+        long handle = openHandle();
         try {
             TenantUsages.forEach(listTenants(handle, ClockReading.of(clock)), visit);
         } finally {
@@ -459,7 +459,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private void change(byte[] tenantBytes, long tenant, TenantChange to) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             long nowMs = ClockReading.of(clock);
             change(handle, tenantBytes, tenant, to.kind(), to.keys(), to.perHour(), to.burst(), nowMs);
@@ -478,7 +478,7 @@ public final class KeyLimiter extends NativeObject {
      * @throws IllegalArgumentException if the limit is negative
      */
     public void setDefaultKeyLimit(long keys) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             setDefaultKeyLimit(handle, keys, ClockReading.of(clock));
         } finally {
@@ -506,7 +506,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private void changeDefaultQuota(boolean hasQuota, double perHour, double burst) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             setDefaultQuota(handle, hasQuota, perHour, burst, ClockReading.of(clock));
         } finally {
@@ -522,7 +522,7 @@ public final class KeyLimiter extends NativeObject {
      *     stays usable
      */
     public byte[] snapshot() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return snapshot(handle, ClockReading.of(clock));
         } finally {
@@ -537,7 +537,7 @@ public final class KeyLimiter extends NativeObject {
      * @throws IOException names the file and says why
      */
     public void save(Path file) throws IOException {
-        ensureOpen();
+        long handle = openHandle();
         try {
             save(handle, file.toFile().getPath(), ClockReading.of(clock));
         } finally {
@@ -552,9 +552,9 @@ public final class KeyLimiter extends NativeObject {
      * tenants have expired, that takes about 0.1 s, or 0.9 s if 200 threads have used the library.
      */
     public long tenants() {
-        ensureOpen();
+        long handle = openHandle();
         try {
-            passReplacedTime();
+            passReplacedTime(handle);
             return tenants(handle);
         } finally {
             Reference.reachabilityFence(this);
@@ -562,7 +562,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     /** The library reads only the system's clock by itself. */
-    private void passReplacedTime() {
+    private void passReplacedTime(long handle) {
         if (clock != null) {
             advanceTime(handle, ClockReading.of(clock));
         }
@@ -570,7 +570,7 @@ public final class KeyLimiter extends NativeObject {
 
     /** Returns how many tenants found no room in the restore that created this limiter, or 0. */
     public long tenantsLeftOut() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return tenantsLeftOut(handle);
         } finally {
@@ -584,9 +584,9 @@ public final class KeyLimiter extends NativeObject {
      * <p>This call can be slow, because it first does the cleanup of {@link #tenants}.
      */
     public long memoryBytes() {
-        ensureOpen();
+        long handle = openHandle();
         try {
-            passReplacedTime();
+            passReplacedTime(handle);
             return memoryBytes(handle);
         } finally {
             Reference.reachabilityFence(this);
@@ -598,7 +598,7 @@ public final class KeyLimiter extends NativeObject {
      * Reason#MEMORY}.
      */
     public long refusedForRoom() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return refusedForRoom(handle);
         } finally {
@@ -610,11 +610,7 @@ public final class KeyLimiter extends NativeObject {
     @Override
     public void close() {
         super.close();
-        try {
-            close(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        closeNative(KeyLimiter::close);
     }
 
     /** Why a new key was refused. */

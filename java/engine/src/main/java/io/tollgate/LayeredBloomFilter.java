@@ -69,7 +69,7 @@ public final class LayeredBloomFilter extends NativeObject {
 
     /** Does the same as {@link #insert(String)} for bytes. */
     public boolean insert(byte[] key) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return insert(handle, key, key.length, ClockReading.of(clock));
         } finally {
@@ -79,7 +79,7 @@ public final class LayeredBloomFilter extends NativeObject {
 
     /** Does the same as {@link #insert(String)} for an integer. */
     public boolean insert(long key) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return insert(handle, null, key, ClockReading.of(clock));
         } finally {
@@ -97,7 +97,7 @@ public final class LayeredBloomFilter extends NativeObject {
 
     /** Does the same as {@link #contains(String)} for bytes. */
     public boolean contains(byte[] key) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return contains(handle, key, key.length, ClockReading.of(clock));
         } finally {
@@ -107,7 +107,7 @@ public final class LayeredBloomFilter extends NativeObject {
 
     /** Does the same as {@link #contains(String)} for an integer. */
     public boolean contains(long key) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return contains(handle, null, key, ClockReading.of(clock));
         } finally {
@@ -162,7 +162,7 @@ public final class LayeredBloomFilter extends NativeObject {
     }
 
     private boolean[] many(Operation operation, byte[] keyBytes, long[] numbers) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             boolean[] answers = new boolean[numbers.length];
             many(handle, operation == Operation.INSERT, keyBytes, numbers, ClockReading.of(clock), answers);
@@ -180,7 +180,7 @@ public final class LayeredBloomFilter extends NativeObject {
      *     stays usable
      */
     public byte[] snapshot() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return snapshot(handle, ClockReading.of(clock));
         } finally {
@@ -195,7 +195,7 @@ public final class LayeredBloomFilter extends NativeObject {
      * @throws IOException names the file and says why
      */
     public void save(Path file) throws IOException {
-        ensureOpen();
+        long handle = openHandle();
         try {
             save(handle, file.toFile().getPath(), ClockReading.of(clock));
         } finally {
@@ -208,7 +208,7 @@ public final class LayeredBloomFilter extends NativeObject {
      * too low, by up to their rate.
      */
     public long estimatedKeys() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return estimatedKeys(handle, ClockReading.of(clock));
         } finally {
@@ -218,7 +218,7 @@ public final class LayeredBloomFilter extends NativeObject {
 
     /** Returns the bytes that the filter holds now, outside the heap. */
     public long memoryBytes() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return memoryBytes(handle);
         } finally {
@@ -231,7 +231,7 @@ public final class LayeredBloomFilter extends NativeObject {
      * is 0, the filter has had no false negative. The count goes on after a restore.
      */
     public long lostKeys() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return lostKeys(handle);
         } finally {
@@ -243,11 +243,7 @@ public final class LayeredBloomFilter extends NativeObject {
     @Override
     public void close() {
         super.close();
-        try {
-            close(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        closeNative(LayeredBloomFilter::close);
     }
 
     private enum Operation {

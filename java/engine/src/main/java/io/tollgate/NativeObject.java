@@ -7,16 +7,18 @@ import java.util.function.LongConsumer;
 /**
  * Owns an object of the native library, and frees its memory. Not API.
  *
- * <p>The memory is freed once this Java object is unreachable. So a method that passes
- * {@link #handle} to the library calls {@link #ensureOpen} first, and
- * {@link Reference#reachabilityFence} after the native call. Then no call can use freed memory.
- * Only {@link #close} writes to shared memory.
+ * <p>The memory is freed once this Java object is unreachable. So a method gets the object's
+ * address from {@link #openHandle}, and calls {@link Reference#reachabilityFence} after the native
+ * call. Then no call can use freed memory. Only {@link #close} writes to shared memory.
+ *
+ * <p>No field holds the address, because serializers copy fields: see {@link NativeHandles}.
  */
 abstract class NativeObject implements AutoCloseable {
     private static Cleaner cleaner;
 
-    /** A native pointer, never 0. */
-    final long handle;
+    /** This object's index in {@link NativeHandles}. */
+    private final int slot;
+
     private volatile boolean closed;
 
     /** @param free frees the memory behind the handle; must not hold a reference to this object */
@@ -25,20 +27,11 @@ abstract class NativeObject implements AutoCloseable {
             // The library could not throw its own exception, perhaps because the heap is full.
             throw new TollgateNativeException("the native library could not create the object");
         }
-        this.handle = handle;
         try {
-            cleaner().register(this, new Free(handle, free));
+            slot = NativeHandles.add(this, handle, free, cleaner());
         } catch (Throwable failure) {
             free.accept(handle);
             throw failure;
-        }
-    }
-
-    /** A class of its own, so that it holds no reference to the object. */
-    private record Free(long handle, LongConsumer free) implements Runnable {
-        @Override
-        public void run() {
-            free.accept(handle);
         }
     }
 
@@ -54,6 +47,39 @@ abstract class NativeObject implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
+    }
+
+    /** Passes the address to the library's own close. Does nothing for a copy, which owns nothing. */
+    final void closeNative(LongConsumer close) {
+        long handle = NativeHandles.find(slot, this);
+        try {
+            if (handle != NativeHandles.NONE) {
+                close.accept(handle);
+            }
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
+     * Returns the address of the native object.
+     *
+     * @throws IllegalStateException if this object is closed, or is a copy
+     */
+    final long openHandle() {
+        ensureOpen();
+        long handle = NativeHandles.find(slot, this);
+        if (handle == NativeHandles.NONE) {
+            throw copied();
+        }
+        return handle;
+    }
+
+    private IllegalStateException copied() {
+        return new IllegalStateException("this " + getClass().getSimpleName() + " is a copy that a serializer or"
+                + " another library has made, and lacks the native memory of the original. Keep the original in a"
+                + " transient field. To store a filter, a limiter or an engine, store the bytes of its snapshot,"
+                + " and restore them");
     }
 
     final void ensureOpen() {

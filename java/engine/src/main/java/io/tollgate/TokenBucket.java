@@ -42,7 +42,7 @@ public final class TokenBucket extends NativeObject {
      * @return the milliseconds until there are 0 tokens again, rounded; 0 if there are 0 or more
      */
     public long charge(double amount, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return charge(handle, amount, nowMs);
         } finally {
@@ -58,7 +58,7 @@ public final class TokenBucket extends NativeObject {
      *     least 1
      */
     public long chargeStrict(double amount, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return chargeStrict(handle, amount, nowMs);
         } finally {
@@ -68,7 +68,7 @@ public final class TokenBucket extends NativeObject {
 
     /** Returns the tokens now: at most the capacity, and possibly below 0. Changes nothing. */
     public double tokens(long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return tokens(handle, nowMs);
         } finally {

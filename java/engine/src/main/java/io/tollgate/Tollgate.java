@@ -108,7 +108,7 @@ public final class Tollgate extends NativeObject {
      */
     public int intern(String principal, long nowMs) {
         Objects.requireNonNull(principal, "principal");
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeEngine.intern(handle, principal, nowMs);
         } finally {
@@ -122,7 +122,7 @@ public final class Tollgate extends NativeObject {
      */
     public long keyOf(byte[] bytes) {
         Objects.requireNonNull(bytes, "bytes");
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeEngine.keyOf(handle, bytes);
         } finally {
@@ -145,7 +145,7 @@ public final class Tollgate extends NativeObject {
      * @return a packed {@link Decision}
      */
     public long track(int principal, long pid, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return unlessClosed(NativeEngine.track(handle, principal, pid, nowMs));
         } finally {
@@ -158,7 +158,7 @@ public final class Tollgate extends NativeObject {
      * ProducerIdQuotaManagerCache finds this method by its name.
      */
     long trackExpecting(int principal, long pid, long perWindow, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return unlessClosed(NativeEngine.trackExpecting(handle, principal, pid, perWindow, nowMs));
         } finally {
@@ -180,7 +180,7 @@ public final class Tollgate extends NativeObject {
      * @return a packed {@link Decision}
      */
     public long trackFrom(int principal, long source, long pid, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return unlessClosed(NativeEngine.trackFrom(handle, principal, source, pid, nowMs));
         } finally {
@@ -208,7 +208,7 @@ public final class Tollgate extends NativeObject {
      */
     public void trackMany(int principal, long[] keys, int offset, int count, long nowMs, long[] decisions) {
         ensureWithin(keys, decisions, offset, count);
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.trackMany(handle, principal, keys, offset, offset + count, nowMs, decisions);
         } finally {
@@ -232,7 +232,7 @@ public final class Tollgate extends NativeObject {
     public void trackManyFrom(
             int principal, long source, long[] keys, int offset, int count, long nowMs, long[] decisions) {
         ensureWithin(keys, decisions, offset, count);
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.trackManyFrom(handle, principal, source, keys, offset, offset + count, nowMs, decisions);
         } finally {
@@ -248,7 +248,7 @@ public final class Tollgate extends NativeObject {
      * @return a packed {@link Decision}
      */
     public long touch(int principal, long pid, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return unlessClosed(NativeEngine.touch(handle, principal, pid, nowMs));
         } finally {
@@ -262,7 +262,7 @@ public final class Tollgate extends NativeObject {
      * @return a packed {@link Decision}
      */
     public long remember(int principal, long pid, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return unlessClosed(NativeEngine.remember(handle, principal, pid, nowMs));
         } finally {
@@ -279,7 +279,7 @@ public final class Tollgate extends NativeObject {
      * @return 0 for at once, and after an internal error; {@link #STALE} for a stale handle
      */
     public long waitMs(int principal, int ahead, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeAnswers.waitMs(unlessClosed(NativeEngine.waitMs(handle, principal, ahead, nowMs)));
         } finally {
@@ -292,7 +292,7 @@ public final class Tollgate extends NativeObject {
      * same source come first. If there are any, the time is an estimate.
      */
     public long waitMsFrom(int principal, long source, int ahead, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeAnswers.waitMs(unlessClosed(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs)));
         } finally {
@@ -308,7 +308,7 @@ public final class Tollgate extends NativeObject {
      */
     @Deprecated
     public long await(int principal, int ahead, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeAnswers.waitAsDecision(unlessClosed(NativeEngine.waitMs(handle, principal, ahead, nowMs)));
         } finally {
@@ -323,7 +323,7 @@ public final class Tollgate extends NativeObject {
      */
     @Deprecated
     public long awaitFrom(int principal, long source, int ahead, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeAnswers.waitAsDecision(
                     unlessClosed(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs)));
@@ -340,7 +340,7 @@ public final class Tollgate extends NativeObject {
      *     a Bloom filter. Only a principal that had more than 64 keys without a key limit has one
      */
     public boolean forget(int principal, long key, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeEngine.forget(handle, principal, key, nowMs);
         } finally {
@@ -363,7 +363,7 @@ public final class Tollgate extends NativeObject {
     }
 
     private Refusal refusal(int principal, boolean hasSource, long source, long key, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return Refusal.values()[NativeEngine.refusal(handle, principal, hasSource, source, key, nowMs)];
         } finally {
@@ -373,7 +373,7 @@ public final class Tollgate extends NativeObject {
 
     /** Returns whether the ID is known; false for a stale handle. Changes nothing. */
     public boolean contains(int principal, long pid, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return unlessClosed(NativeEngine.contains(handle, principal, pid, nowMs));
         } finally {
@@ -383,7 +383,7 @@ public final class Tollgate extends NativeObject {
 
     /** Returns whether the handle still stands for its principal. */
     public boolean isLive(int principal) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return unlessClosed(NativeEngine.isLive(handle, principal));
         } finally {
@@ -401,7 +401,7 @@ public final class Tollgate extends NativeObject {
      */
     public void setQuota(String principal, double perHour, double burst, long nowMs) {
         Objects.requireNonNull(principal, "principal");
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.setQuota(handle, principal, perHour, burst, nowMs);
         } finally {
@@ -415,7 +415,7 @@ public final class Tollgate extends NativeObject {
      */
     public void setUnlimited(String principal, long nowMs) {
         Objects.requireNonNull(principal, "principal");
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.setUnlimited(handle, principal, nowMs);
         } finally {
@@ -426,7 +426,7 @@ public final class Tollgate extends NativeObject {
     /** Removes a principal's own quota, so that the default one applies. */
     public void clearQuota(String principal, long nowMs) {
         Objects.requireNonNull(principal, "principal");
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.clearQuota(handle, principal, nowMs);
         } finally {
@@ -440,7 +440,7 @@ public final class Tollgate extends NativeObject {
      * @throws IllegalArgumentException names the setting, its value and its range
      */
     public void setDefaultQuota(double perHour, double burst, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.setDefaultQuota(handle, perHour, burst, nowMs);
         } finally {
@@ -450,7 +450,7 @@ public final class Tollgate extends NativeObject {
 
     /** Removes the default quota: principals without one of their own have no limit. */
     public void clearDefaultQuota(long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.clearDefaultQuota(handle, nowMs);
         } finally {
@@ -470,7 +470,7 @@ public final class Tollgate extends NativeObject {
      */
     public void setKeyLimit(String principal, long keys, long nowMs) {
         Objects.requireNonNull(principal, "principal");
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.setKeyLimit(handle, principal, keys, nowMs);
         } finally {
@@ -481,7 +481,7 @@ public final class Tollgate extends NativeObject {
     /** Removes a principal's own key limit, so that the default one applies. */
     public void clearKeyLimit(String principal, long nowMs) {
         Objects.requireNonNull(principal, "principal");
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.clearKeyLimit(handle, principal, nowMs);
         } finally {
@@ -496,7 +496,7 @@ public final class Tollgate extends NativeObject {
      * @throws IllegalArgumentException if {@code keys} is negative
      */
     public void setDefaultKeyLimit(long keys, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.setDefaultKeyLimit(handle, keys, nowMs);
         } finally {
@@ -509,7 +509,7 @@ public final class Tollgate extends NativeObject {
      * {@link TollgateStats#livePids} says how many keys it has.
      */
     public long keyLimit(int principal) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeEngine.keyLimit(handle, principal);
         } finally {
@@ -524,7 +524,7 @@ public final class Tollgate extends NativeObject {
      * @return the number of dropped principals
      */
     public int sweep(long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeEngine.sweep(handle, nowMs);
         } finally {
@@ -534,7 +534,7 @@ public final class Tollgate extends NativeObject {
 
     /** Returns the counts of one principal; null if its handle is stale. */
     public TollgateStats stats(int principal, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeAnswers.stats(handle, principal, nowMs);
         } finally {
@@ -547,7 +547,7 @@ public final class Tollgate extends NativeObject {
      * first; null if the principal's handle is stale.
      */
     public List<SourceCount> sources(int principal, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeAnswers.sources(handle, principal, nowMs);
         } finally {
@@ -557,7 +557,7 @@ public final class Tollgate extends NativeObject {
 
     /** Returns how often a source was ignored, because there was no memory to count it. */
     public long ignoredSources() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeEngine.ignoredSources(handle);
         } finally {
@@ -567,7 +567,7 @@ public final class Tollgate extends NativeObject {
 
     /** Returns how often a new key was refused below its key limit, because the memory was full. */
     public long refusedForMemory() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeEngine.refusedForMemory(handle);
         } finally {
@@ -577,7 +577,7 @@ public final class Tollgate extends NativeObject {
 
     /** Returns the counts of all principals together. */
     public TollgateTotals totals(long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeAnswers.totals(handle, nowMs);
         } finally {
@@ -587,7 +587,7 @@ public final class Tollgate extends NativeObject {
 
     /** Returns the names of the live principals, in no particular order. */
     public String[] principals() {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeEngine.principals(handle);
         } finally {
@@ -597,7 +597,7 @@ public final class Tollgate extends NativeObject {
 
     /** Returns the name of a principal; null if its handle is stale. */
     public String name(int principal) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeEngine.name(handle, principal);
         } finally {
@@ -614,7 +614,7 @@ public final class Tollgate extends NativeObject {
      *     stays usable
      */
     public byte[] snapshot(long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return NativeEngine.snapshot(handle, nowMs);
         } finally {
@@ -632,7 +632,7 @@ public final class Tollgate extends NativeObject {
      */
     public void writeSnapshot(Path file, long nowMs) throws IOException {
         String path = file.toFile().getPath();
-        ensureOpen();
+        long handle = openHandle();
         try {
             NativeEngine.writeSnapshot(handle, path, nowMs);
         } finally {
@@ -644,11 +644,7 @@ public final class Tollgate extends NativeObject {
     @Override
     public void close() {
         super.close();
-        try {
-            NativeEngine.close(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        closeNative(NativeEngine::close);
     }
 
     /** A call that {@link #close} has overtaken looks like a fault, and must throw instead. */

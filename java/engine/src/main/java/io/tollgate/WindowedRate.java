@@ -62,7 +62,7 @@ public final class WindowedRate extends NativeObject {
      */
     public void record(long amount, long nowMs) {
         ensureNotNegative("amount", amount);
-        ensureOpen();
+        long handle = openHandle();
         try {
             record(handle, amount, nowMs);
         } finally {
@@ -72,7 +72,7 @@ public final class WindowedRate extends NativeObject {
 
     /** Returns the events per second, over {@link #windowMs}. Changes nothing. */
     public double perSecond(long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return perSecond(handle, nowMs);
         } finally {
@@ -82,7 +82,7 @@ public final class WindowedRate extends NativeObject {
 
     /** Returns the time over which {@link #perSecond} measures, in milliseconds, at least 1. */
     public long windowMs(long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return windowMs(handle, nowMs);
         } finally {
@@ -99,7 +99,7 @@ public final class WindowedRate extends NativeObject {
      *     and the limit is not above 0
      */
     public long throttleMs(double perSecondLimit, long nowMs) {
-        ensureOpen();
+        long handle = openHandle();
         try {
             return throttleMs(handle, perSecondLimit, nowMs);
         } finally {

@@ -1,0 +1,109 @@
+package io.tollgate;
+
+import java.lang.ref.Cleaner;
+import java.lang.ref.PhantomReference;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.function.LongConsumer;
+
+/**
+ * The table of native addresses, each with the one Java object that owns it. Not API.
+ *
+ * <p>Libraries such as Kryo copy an object field by field, also into another process. With an
+ * address in a field, such a copy would use memory that is freed, or that never was ours. No kind
+ * of field prevents that: some libraries copy transient fields, and some even copy references of
+ * {@code java.lang.ref}. But none copies static fields. So an object holds only an index into this
+ * table, and gets its address only if the entry refers to that very object.
+ *
+ * <p>Bounded: the table has at most twice as many slots as objects were ever alive at once.
+ */
+final class NativeHandles {
+    /** What {@link #find} returns for a copy. No native object has this address. */
+    static final long NONE = 0;
+
+    private static final int FIRST_SLOTS = 16;
+
+    /** Changed under the class's lock. Volatile, so that a reader sees what a larger array holds. */
+    private static volatile Entry[] entries = new Entry[FIRST_SLOTS];
+
+    /** The slots that are in use. Guarded by the class's lock. */
+    private static final BitSet TAKEN = new BitSet();
+
+    /** No slot below this index is free. Guarded by the class's lock. */
+    private static int firstFree;
+
+    private NativeHandles() {}
+
+    /**
+     * One address and its owner, and the task that frees both. A weak reference would be cleared
+     * while a finalizer can still call the owner.
+     */
+    private static final class Entry extends PhantomReference<NativeObject> implements Runnable {
+        private final int slot;
+        private final long handle;
+        private final LongConsumer free;
+
+        Entry(NativeObject owner, int slot, long handle, LongConsumer free) {
+            super(owner, null);
+            this.slot = slot;
+            this.handle = handle;
+            this.free = free;
+        }
+
+        @Override
+        public void run() {
+            remove(slot);
+            free.accept(handle);
+        }
+    }
+
+    /**
+     * Adds an address, and returns its slot. The cleaner frees both once the owner is unreachable.
+     * If this throws, the caller must free the address.
+     */
+    static synchronized int add(NativeObject owner, long handle, LongConsumer free, Cleaner cleaner) {
+        int slot = TAKEN.nextClearBit(firstFree);
+        if (slot == entries.length) {
+            entries = Arrays.copyOf(entries, 2 * slot);
+        }
+        Entry entry = new Entry(owner, slot, handle, free);
+        TAKEN.set(slot);
+        try {
+            cleaner.register(owner, entry);
+        } catch (Throwable failure) {
+            TAKEN.clear(slot);
+            throw failure;
+        }
+        entries[slot] = entry;
+        firstFree = slot + 1;
+        return slot;
+    }
+
+    private static synchronized void remove(int slot) {
+        entries[slot] = null;
+        TAKEN.clear(slot);
+        firstFree = Math.min(firstFree, slot);
+    }
+
+    /** Returns the address in the slot, or {@link #NONE} unless this very object owns it. */
+    static long find(int slot, NativeObject object) {
+        long handle = read(slot, object);
+        return handle != NONE ? handle : readLocked(slot, object);
+    }
+
+    /** A thread that got the object through a data race may see its entry only under the lock. */
+    private static synchronized long readLocked(int slot, NativeObject object) {
+        return read(slot, object);
+    }
+
+    private static long read(int slot, NativeObject object) {
+        Entry[] table = entries;
+        Entry entry = slot >= 0 && slot < table.length ? table[slot] : null;
+        return entry != null && entry.refersTo(object) ? entry.handle : NONE;
+    }
+
+    /** Returns the number of slots in use, for tests. */
+    static synchronized int size() {
+        return TAKEN.cardinality();
+    }
+}
