@@ -244,8 +244,8 @@ loom-weakened:
 test-c: lib
 	tests/c/run
 
-# The programs of docs/library.md, from an installed copy outside the checkout.
-test-library: java lib
+# The programs of docs/library.md and docs/engine.md, from an installed copy outside the checkout.
+test-library: java lib broker-jars
 	tests/install/library-page
 
 test-c-all: lib

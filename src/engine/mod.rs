@@ -71,6 +71,30 @@ pub(crate) use tenants::Usage;
 /// - If there is no memory to store a new key, the engine admits it as the quota allows, but does
 ///   not remember it.
 /// - A principal with a key limit refuses such a key instead. It never forgets an active key early.
+///
+/// [The guide](crate::engine_guide) has the rules and the settings.
+///
+/// # Examples
+/// ```
+/// use tollgate::{Config, Decision, Engine, Quota};
+///
+/// // Each user may bring one new producer ID per hour. Choose the seed at random.
+/// let config = Config::builder().default_quota(Some(Quota::per_hour(1.0, 1.0)?)).monotonic_clock(true);
+/// let engine = Engine::new(config.seed(0x5eed).build()?);
+/// let alice = engine.intern("alice", 0);
+/// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
+/// assert_eq!(engine.track(alice, 7, 0), Decision::Known);
+/// assert!(matches!(engine.track(alice, 8, 0), Decision::Throttled { .. }));
+/// assert_eq!(engine.stats(alice, 0).map(|stats| stats.rate_per_hour), Some(1.0));
+///
+/// // Two hours later, a sweep drops the idle principal. Its name then gets a new handle.
+/// let now_ms = 7_200_000;
+/// engine.sweep(now_ms);
+/// assert_eq!(engine.track(alice, 8, now_ms), Decision::Stale);
+/// let alice = engine.intern("alice", now_ms);
+/// assert_eq!(engine.track(alice, 8, now_ms), Decision::Admitted);
+/// # Ok::<(), tollgate::ConfigError>(())
+/// ```
 pub struct Engine {
     config: Config,
     /// The length of a layer period. It is cached, because computing it takes a division.
