@@ -305,6 +305,9 @@ pub(crate) fn read_snapshot_file(path: &Path) -> io::Result<Vec<u8>> {
 /// renamed. A later write removes what a killed one has left. A symbolic link stays a link. Only
 /// the file's owner may read it, because it holds the hash seed.
 ///
+/// On Windows, the file gets the permissions of its folder instead. There, another program can
+/// block a write or a read by holding the file open. The call then tries again for two seconds.
+///
 /// Root gives the new file to the owner of the old one, or to the owner of the folder if there is
 /// no old file. It does so only if it may `chown`, and can still read and replace the file
 /// afterwards. In all other cases, the user who writes becomes the owner.

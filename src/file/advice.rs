@@ -5,6 +5,9 @@
 use super::is_unsupported;
 use std::io::{Error, ErrorKind};
 
+#[cfg(windows)]
+const IN_USE: &str = "close other programs that use the file, or give this user access";
+
 pub(super) fn for_create(error: Error) -> Error {
     let advice = match error.kind() {
         // A save creates no folder, because that would hide a volume that is not mounted.
@@ -20,6 +23,8 @@ pub(super) fn for_create(error: Error) -> Error {
 
 pub(super) fn for_rename(error: Error) -> Error {
     let advice = match error.kind() {
+        #[cfg(windows)]
+        _ if super::windows::may_be_in_use(&error) => IN_USE,
         ErrorKind::ResourceBusy | ErrorKind::CrossesDevices => {
             "a save cannot replace a mounted file; mount the folder instead"
         }
@@ -36,6 +41,8 @@ pub(super) fn for_rename(error: Error) -> Error {
 
 pub(super) fn for_read(error: Error) -> Error {
     match error.kind() {
+        #[cfg(windows)]
+        _ if super::windows::may_be_in_use(&error) => advised(&error, IN_USE),
         ErrorKind::PermissionDenied => advised(&error, "give this user the file, and access to its folder"),
         _ => error,
     }

@@ -6,7 +6,7 @@
 //! Each save first removes the temporary files that it does not find locked, as leftovers of killed
 //! savers. But a lock is only a hint: the storage may have none, or hide those of other hosts. So a
 //! save that loses its file writes a second one, which the others spare for an hour. No save waits
-//! for another process.
+//! for another process, except briefly on Windows: see windows.rs.
 //!
 //! The storage must be able to create, write and rename a file. A save does without any other call
 //! that the storage lacks.
@@ -15,6 +15,10 @@ mod advice;
 #[cfg(all(test, unix, not(tollgate_loom)))]
 mod tests;
 mod turn;
+#[cfg(windows)]
+mod windows;
+#[cfg(all(test, windows))]
+mod windows_tests;
 
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, DirEntry, File};
@@ -25,6 +29,8 @@ use std::time::{Duration, SystemTime};
 #[cfg(all(test, unix, not(tollgate_loom)))]
 use tests::before_call as disk;
 use turn::Turn;
+#[cfg(windows)]
+use windows::{open_folder, retry_while_in_use};
 
 /// As many as Linux follows.
 const MOST_LINKS: u32 = 40;
@@ -47,9 +53,21 @@ fn disk(_call: &str) -> io::Result<()> {
     Ok(())
 }
 
+/// Runs `call` once. Only on Windows can another program's open file make it fail.
+#[cfg(not(windows))]
+fn retry_while_in_use<T>(call: impl Fn() -> io::Result<T>) -> io::Result<T> {
+    call()
+}
+
+#[cfg(not(windows))]
+fn open_folder(folder: &Path) -> io::Result<File> {
+    File::open(folder)
+}
+
 /// Returns the whole file, or only its first bytes if it does not begin with `magic`.
 pub(crate) fn read_if_it_begins_with(magic: &[u8], path: &Path) -> io::Result<Vec<u8>> {
-    let file = disk("open").and_then(|()| File::open(path)).map_err(advice::for_read)?;
+    let file =
+        disk("open").and_then(|()| retry_while_in_use(|| File::open(path))).map_err(advice::for_read)?;
     disk("stat")?;
     let length = file.metadata()?.len();
     let mut unread = file.take(length);
@@ -82,7 +100,7 @@ pub(crate) fn save<B: AsRef<[u8]>>(path: &Path, snapshot: impl FnOnce() -> io::R
         Err(error) if is_removed(&error) => target.replace(snapshot.as_ref(), SECOND_SUFFIX)?,
         replaced => replaced?,
     }
-    match disk("sync folder").and_then(|()| File::open(&target.folder)?.sync_all()) {
+    match disk("sync folder").and_then(|()| open_folder(&target.folder)?.sync_all()) {
         // A folder can be writable but not readable.
         Err(error) if is_unsupported(&error) || error.kind() == ErrorKind::PermissionDenied => Ok(()),
         synced => synced,
@@ -94,6 +112,10 @@ fn is_unsupported(error: &io::Error) -> bool {
     // On macOS, this differs from the EOPNOTSUPP that std knows.
     #[cfg(unix)]
     if rustix::io::Errno::from_io_error(error) == Some(rustix::io::Errno::NOTSUP) {
+        return true;
+    }
+    #[cfg(windows)]
+    if windows::is_unsupported(error) {
         return true;
     }
     matches!(error.kind(), ErrorKind::Unsupported | ErrorKind::InvalidInput)
@@ -117,10 +139,19 @@ fn fill(mut file: File, path: &Path, bytes: &[u8]) -> io::Result<()> {
     drop(file);
     // Without a sync, only the close reports a failed write, and std ignores that.
     disk("stat")?;
-    if fs::metadata(path)?.len() != bytes.len() as u64 {
+    if retry_while_in_use(|| fs::metadata(path))?.len() != bytes.len() as u64 {
         return Err(io::Error::other("the storage has lost a part of the new file; check its free space"));
     }
     Ok(())
+}
+
+/// Returns the path to which a symbolic link leads, or `None` for another kind of file. It asks for
+/// the kind first, because each system has its own errors for reading a link that is none.
+fn follow_link(path: &Path) -> io::Result<Option<PathBuf>> {
+    if !retry_while_in_use(|| fs::symlink_metadata(path))?.is_symlink() {
+        return Ok(None);
+    }
+    Ok(Some(path.with_file_name(fs::read_link(path)?)))
 }
 
 /// The file that a save replaces, behind all symbolic links. It need not exist yet.
@@ -132,7 +163,7 @@ struct Target {
 impl Target {
     fn of(path: &Path) -> io::Result<Self> {
         // Here the system follows the links, and refuses those that another user has planted.
-        match disk("stat").and_then(|()| fs::metadata(path)) {
+        match disk("stat").and_then(|()| retry_while_in_use(|| fs::metadata(path))) {
             Ok(found) if found.is_dir() => return Err(ErrorKind::IsADirectory.into()),
             Ok(found) if !found.is_file() => return Err(io::Error::other("not a regular file")),
             Err(error) if error.kind() != ErrorKind::NotFound => return Err(error),
@@ -140,9 +171,9 @@ impl Target {
         }
         let mut path = Path::new(".").join(path);
         for _ in 0..MOST_LINKS {
-            match disk("read link").and_then(|()| fs::read_link(&path)) {
-                Ok(next) => path = path.with_file_name(next),
-                // A file that is no link lacks this call, too.
+            match disk("read link").and_then(|()| follow_link(&path)) {
+                Ok(Some(next)) => path = next,
+                Ok(None) => break,
                 Err(error) if is_unsupported(&error) || error.kind() == ErrorKind::NotFound => break,
                 Err(error) => return Err(error),
             }
@@ -164,7 +195,8 @@ impl Target {
         #[cfg(unix)]
         let _ = self.hand_over(&file, &temporary);
         let replaced = fill(file, &temporary, bytes).and_then(|()| {
-            disk("rename").and_then(|()| fs::rename(&temporary, self.path())).map_err(advice::for_rename)
+            let rename = || fs::rename(&temporary, self.path());
+            disk("rename").and_then(|()| retry_while_in_use(rename)).map_err(advice::for_rename)
         });
         if replaced.is_err() {
             // If this fails too, a later save removes the file.
@@ -210,6 +242,8 @@ impl Target {
         options.write(true).create_new(true);
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+        #[cfg(windows)]
+        windows::forbid_removal(&mut options);
         for _ in 0..MOST_TRIES {
             // The children of a fork have the same RandomState.
             let random = RandomState::new().hash_one((std::process::id(), SystemTime::now())) as u32;
@@ -263,6 +297,7 @@ fn try_lock(file: &File) -> io::Result<()> {
     Ok(rustix::fs::flock(file, rustix::fs::FlockOperation::NonBlockingLockExclusive)?)
 }
 
+/// Windows needs no lock, because it refuses to remove a temporary file that is open.
 #[cfg(not(unix))]
 fn try_lock(_: &File) -> io::Result<()> {
     Err(ErrorKind::Unsupported.into())

@@ -8,11 +8,17 @@ use std::time::Duration;
 /// An empty start would hide that the saved keys are gone.
 #[test]
 fn a_file_that_cannot_be_read_is_an_error() {
-    let below_a_file = std::env::current_exe().unwrap().join("saved");
-    let filter = LayeredBloomFilter::builder(1, WINDOW, 0.01).restore_file(&below_a_file);
-    assert_eq!(filter.unwrap_err().kind(), ErrorKind::NotADirectory);
-    let limiter = KeyLimiter::builder().key_limit(1).restore_file(&below_a_file);
-    assert_eq!(limiter.unwrap_err().kind(), ErrorKind::NotADirectory);
+    // Windows reports a path below a file as missing.
+    let (name, kind) = if cfg!(windows) {
+        ("../saved?", ErrorKind::InvalidFilename)
+    } else {
+        ("saved", ErrorKind::NotADirectory)
+    };
+    let path = std::env::current_exe().unwrap().join(name);
+    let filter = LayeredBloomFilter::builder(1, WINDOW, 0.01).restore_file(&path);
+    assert_eq!(filter.unwrap_err().kind(), kind);
+    let limiter = KeyLimiter::builder().key_limit(1).restore_file(&path);
+    assert_eq!(limiter.unwrap_err().kind(), kind);
 }
 
 /// A program may delete a file that is called damaged.
