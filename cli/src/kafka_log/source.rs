@@ -28,8 +28,14 @@ impl Source for fs::File {
         Ok(self.metadata()?.len())
     }
 
+    #[cfg(unix)]
     fn read_at(&self, position: u64, to: &mut [u8]) -> io::Result<usize> {
         std::os::unix::fs::FileExt::read_at(self, to, position)
+    }
+
+    #[cfg(windows)]
+    fn read_at(&self, position: u64, to: &mut [u8]) -> io::Result<usize> {
+        std::os::windows::fs::FileExt::seek_read(self, to, position)
     }
 
     fn wait(&self) -> bool {
