@@ -24,9 +24,9 @@ import java.util.Properties;
  * there, it is unpacked as a plain file into each of the spare directories in turn.
  *
  * <p>The unpacked file is deleted as soon as it is loaded, because a killed broker runs no exit
- * hook. Windows does not allow that, so there it is deleted at exit. A process that is killed in
- * between leaves the file behind. The next one that unpacks there deletes it, once it is a minute
- * old.
+ * hook. A process that is killed in between leaves the file behind. So does each process on
+ * Windows, which cannot delete a loaded library. The next one that unpacks there deletes such
+ * files, once they are a minute old.
  *
  * <p>No static initialiser runs any of this: a failure is an exception of one call, and the next
  * call tries again.
@@ -41,7 +41,8 @@ final class NativeLibrary {
     private static final String ADVICE = "remove this setting to use the library inside the jar";
     static final String RELEASE =
             "use the released jar, which supports Linux on x86-64 and ARM64, with glibc 2.17 or later or with musl."
-                    + " On macOS, build the jar from source, with Rust and Java for the same processor";
+                    + " The engine's jar also supports macOS 12 or later, and Windows on x86-64."
+                    + " Elsewhere, build the jar from source, with Rust and Java for the same processor";
 
     // For messages; null if nothing is loaded.
     private static String loadedFrom;
@@ -143,10 +144,11 @@ final class NativeLibrary {
                     directory.resolve(versioned(Path.of(resource).getFileName().toString()));
             try {
                 Files.copy(library, file);
+                String blocked = resource.endsWith(".dll") ? " may hold no programs" : " is mounted noexec";
                 link(
                         file,
                         "jar:" + resource,
-                        "if " + temporary() + " is mounted noexec, set another directory with -D" + TMPDIR_PROPERTY
+                        "if " + temporary() + blocked + ", set another directory with -D" + TMPDIR_PROPERTY
                                 + ". Otherwise " + RELEASE);
             } finally {
                 delete(file);
@@ -252,21 +254,30 @@ final class NativeLibrary {
         return file.toAbsolutePath().normalize().toString();
     }
 
-    /** Deletes what killed processes of this user left beside {@code mine}. */
+    /** Deletes what earlier processes of this user left beside {@code mine}. */
     private static void deleteAbandoned(Path mine) {
         try (DirectoryStream<Path> all = Files.newDirectoryStream(mine.getParent(), PREFIX + "*")) {
-            long now = Files.getLastModifiedTime(mine).toMillis();
             for (Path one : all) {
-                // Only this user can write into the directory, so these files are the ones that
-                // were unpacked.
-                if (!Files.isSymbolicLink(one)
-                        && Files.getOwner(one, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(mine))
-                        && now - Files.getLastModifiedTime(one).toMillis() > ABANDONED_MS) {
-                    deleteWithFiles(one);
-                }
+                deleteIfAbandoned(one, mine);
             }
         } catch (IOException | RuntimeException ignored) {
             // Loading does not depend on it, and the next process tries again.
+        }
+    }
+
+    private static void deleteIfAbandoned(Path path, Path mine) {
+        try {
+            long ageMs = Files.getLastModifiedTime(mine).toMillis()
+                    - Files.getLastModifiedTime(path).toMillis();
+            // Only this user can write into the directory, so these files are the ones that were
+            // unpacked.
+            if (!Files.isSymbolicLink(path)
+                    && Files.getOwner(path, LinkOption.NOFOLLOW_LINKS).equals(Files.getOwner(mine))
+                    && ageMs > ABANDONED_MS) {
+                deleteWithFiles(path);
+            }
+        } catch (IOException inUse) {
+            // On Windows, a running process has loaded it. That must not keep the other files.
         }
     }
 
@@ -285,7 +296,7 @@ final class NativeLibrary {
         try {
             Files.deleteIfExists(path);
         } catch (IOException inUse) {
-            path.toFile().deleteOnExit();
+            // A later process deletes it. An exit hook would run while the library is still loaded.
         }
     }
 }

@@ -30,7 +30,7 @@ class NativePlatformTest {
         String message = assertThrows(TollgateNativeException.class, () -> NativePlatform.resource("Plan 9", "amd64"))
                 .getMessage();
         assertTrue(message.contains("Plan 9") && message.contains("use the released jar"), message);
-        assertTrue(message.contains("On macOS, build the jar from source"), message);
+        assertTrue(message.contains("Elsewhere, build the jar from source"), message);
     }
 
     @Test
