@@ -244,9 +244,11 @@ loom-weakened:
 test-c: lib
 	tests/c/run
 
-# The programs of docs/library.md and docs/engine.md, from an installed copy outside the checkout.
+# The programs of docs/library.md and docs/engine.md, from an installed copy outside the checkout,
+# and the lines for CMake.
 test-library: java lib broker-jars
 	tests/install/library-page
+	tests/install/fetch
 
 test-c-all: lib
 	tests/c/run all
