@@ -146,7 +146,7 @@
   </build>
 
   <profiles>
-    <!-- A release has a library for each CPU, from packaging/build-native. -->
+    <!-- A release has a library for each system and CPU, from packaging/build-native. -->
     <profile>
       <id>release</id>
       <build>

@@ -156,4 +156,36 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Brokers run on Linux, so the released agent leaves out the engine's other libraries. -->
+    <profile>
+      <id>release</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-shade-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default</id>
+                <configuration>
+                  <filters combine.children="append">
+                    <filter>
+                      <artifact>io.tollgate:tollgate-engine</artifact>
+                      <excludes>
+                        <exclude>io/tollgate/native/macos-*/**</exclude>
+                        <exclude>io/tollgate/native/windows-*/**</exclude>
+                        <exclude>io/tollgate/native/THIRD-PARTY-macos-windows.txt</exclude>
+                      </excludes>
+                    </filter>
+                  </filters>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

@@ -1,5 +1,6 @@
 //! THIRD-PARTY.txt names every crate that is linked into the library, with the text of its licence
-//! unless that is Apache-2.0. cli/THIRD-PARTY.txt does so for the tool. `make header` updates both.
+//! unless that is Apache-2.0. cli/THIRD-PARTY.txt does so for the tool, and a file in packaging for
+//! the libraries for macOS and Windows. `make header` updates all three.
 
 use crate::program::root;
 use serde_json::Value;
@@ -20,6 +21,15 @@ Crates linked into the tool tollgate, from crates.io. Crates that offer Apache-2
 Rust standard library. The other licences follow below. The released programs also contain the C library musl.
 ";
 
+const OTHER_SYSTEMS_HEAD: &str = "\
+What the libraries for macOS and Windows contain, beside the crates of THIRD-PARTY.txt. Crates that offer Apache-2.0 are
+used under Apache-2.0. The library for Windows also contains the startup code of MinGW-w64, whose licence follows below,
+and LLVM's libunwind and compiler-rt, under Apache-2.0 WITH LLVM-exception.
+";
+
+const LINUX: &str = "x86_64-unknown-linux-musl";
+const LIBRARY: &[&str] = &["tollgate", "--features", "jni"];
+
 fn cargo(arguments: &[&str]) -> String {
     let output =
         Command::new(env!("CARGO")).current_dir(root()).args(arguments).output().expect("cargo runs");
@@ -28,9 +38,9 @@ fn cargo(arguments: &[&str]) -> String {
 }
 
 /// "name version" of each crate that ends up in a package's binary, so no procedural macros.
-fn linked(package: &[&str]) -> BTreeSet<String> {
+fn linked(target: &str, package: &[&str]) -> BTreeSet<String> {
     let tree = ["tree", "--locked", "-e", "normal,no-proc-macro", "--prefix", "none", "--format", "{p}"];
-    cargo(&[&tree[..], &["--target", "x86_64-unknown-linux-musl", "-p"], package].concat())
+    cargo(&[&tree[..], &["--target", target, "-p"], package].concat())
         .lines()
         .map(|line| line.trim_end_matches(" (*)").replacen(" v", " ", 1))
         .filter(|package| !package.starts_with("tollgate"))
@@ -72,10 +82,10 @@ fn licence_text(manifest: &str, all: bool) -> String {
     files.iter().map(|file| fs::read_to_string(file).unwrap()).collect::<Vec<_>>().join("\n")
 }
 
-fn notice(head: &str, package: &[&str]) -> String {
+fn notice(head: &str, crates: BTreeSet<String>) -> String {
     let packages = packages();
     let (mut list, mut texts) = (String::new(), String::new());
-    for package in linked(package) {
+    for package in crates {
         let (licence, manifest) = &packages[&package];
         writeln!(list, "{package}: {licence}").unwrap();
         let all_apply = licence.contains(" AND ");
@@ -98,14 +108,25 @@ fn assert_up_to_date(file: &str, notice: &str) {
 
 #[test]
 fn every_linked_crate_is_named_with_its_licence() {
-    assert_up_to_date("THIRD-PARTY.txt", &notice(HEAD, &["tollgate", "--features", "jni"]));
+    assert_up_to_date("THIRD-PARTY.txt", &notice(HEAD, linked(LINUX, LIBRARY)));
+}
+
+#[test]
+fn what_only_macos_and_windows_get_is_named_too() {
+    let all = &linked("aarch64-apple-darwin", LIBRARY) | &linked("x86_64-pc-windows-gnu", LIBRARY);
+    let crates = notice(OTHER_SYSTEMS_HEAD, &all - &linked(LINUX, LIBRARY));
+    let mingw = include_str!("../../packaging/mingw-licence.txt");
+    assert_up_to_date(
+        "packaging/THIRD-PARTY-macos-windows.txt",
+        &format!("{crates}\n---- MinGW-w64 ----\n\n{mingw}"),
+    );
 }
 
 /// The tool is released as a bare program, so its notice has the text of Apache-2.0, too.
 #[test]
 fn the_notice_of_the_tool_has_all_licences() {
     let (musl, apache) = (include_str!("../../packaging/musl-licence.txt"), include_str!("../../LICENSE"));
-    let crates = notice(TOOL_HEAD, &["tollgate-cli"]);
+    let crates = notice(TOOL_HEAD, linked(LINUX, &["tollgate-cli"]));
     assert_up_to_date(
         "cli/THIRD-PARTY.txt",
         &format!("{crates}\n---- musl ----\n\n{musl}\n---- Apache-2.0 ----\n\n{apache}"),
