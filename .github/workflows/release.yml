@@ -1,5 +1,5 @@
-# Builds dist/ when a tag such as v0.1.0 is pushed, and attaches it to a release. RELEASING.md says
-# what to do before.
+# Builds dist/ when a tag such as v0.1.0 is pushed, loads the engine's jar on the other systems that
+# it supports, and only then attaches dist/ to a release. RELEASING.md says what to do before.
 #
 # Checked with actionlint only: this file has never run on GitHub's runners.
 name: release
@@ -9,10 +9,10 @@ on:
     tags: ['v*']
 
 permissions:
-  contents: write
+  contents: read
 
 jobs:
-  release:
+  build:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
@@ -27,6 +27,45 @@ jobs:
       - run: make release
         env:
           GPG_KEY: ${{ vars.GPG_KEY }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: dist
+          path: dist
+          if-no-files-found: error
+
+  load:
+    needs: build
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [macos-15, macos-15-intel, windows-2025, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 17
+      - uses: actions/download-artifact@v4
+        with:
+          name: dist
+          path: dist
+      - run: java -cp dist/tollgate-engine-*[0-9].jar tests/platforms/UseJar.java
+        shell: bash
+
+  publish:
+    needs: load
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/download-artifact@v4
+        with:
+          name: dist
+          path: dist
       - run: packaging/publish github
         env:
           GH_TOKEN: ${{ github.token }}
