@@ -10,7 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 COPY = ROOT / "target/weakened"
-TESTS = ["filter", "orderings", "descriptor", "registry", "index", "rates"]
+TESTS = ["filter", "orderings", "descriptor", "sources", "registry", "index", "rates"]
 
 # What is weakened, the file under src/, a pattern, its replacement, and the models that must fail.
 ROWS: list[tuple[str, str, str, str, str]] = [
@@ -90,10 +90,27 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      "racers_for_the_last_place_in_a_table"),
     ("a view is checked without a fence", "engine/principal/view.rs",
      r"fence\(Acquire\);", "",
-     "a_key_is_not_refused_beside_its_own_end a_renewed_key_counts_once_at_any_moment"),
+     "a_key_is_not_refused_beside_its_own_end a_renewed_key_counts_once_at_any_moment "
+     "the_key_that_took_a_sources_last_token_is_not_refused"),
     ("a view of a closed descriptor always passes its check", "engine/principal/view.rs",
      r"\|\| is_current\(\)", "|| true",
      "a_key_is_not_refused_beside_its_end_in_a_later_value"),
+    ("a source's count is written relaxed", "quota/sources.rs",
+     r"self.pack\(\), Release", "self.pack(), Relaxed",
+     "the_key_that_took_a_sources_last_token_is_not_refused"),
+    ("a refusal by a source's count is not checked", "engine/principal/view.rs",
+     r" && self.principal.sources.is_none\(\)", "",
+     "the_key_that_took_a_sources_last_token_is_not_refused"),
+    ("a call that has lost the race for a source's counter goes on", "quota/sources.rs",
+     r"Release, Relaxed\).is_ok\(\)", r"\g<0> || true",
+     "racers_of_one_source_lose_no_count racers_for_a_free_counter_get_one_each "
+     "racers_for_the_lightest_counter_get_one_each"),
+    ("a change of limits copies the counters of sources", "engine/limits/mod.rs",
+     r"Arc::make_mut\(sources\).decay = ", r"let memory = self.reserve_for_name(0).unwrap(); "
+     r"let copy = super::principal::SharedSources::new(memory); let now = sources.decay.at(now_ms); "
+     r"let old = sources.counts().heaviest(now); Arc::make_mut(sources).shared = Arc::new(copy); "
+     r"for it in old { for _ in 0..it.new_ids.round() as u32 { sources.counts().add(it.source, now) } } \g<0>",
+     "a_change_of_the_quota_loses_no_count"),
     ("a period's count is written relaxed", "engine/keys/table/periods.rs",
      r"new, Release", "new, Relaxed",
      "a_renewed_key_counts_once_at_any_moment"),

@@ -6,7 +6,7 @@
 //!
 //! A map with few entries is read without a second cache miss.
 
-use crate::sync::{Arc, ARC_BYTES};
+use crate::sync::Arc;
 
 /// Entries that stand in the map itself. One under a model checker, whose exact set holds two.
 pub(crate) const INLINE: usize = if cfg!(tollgate_loom) { 1 } else { 4 };
@@ -30,9 +30,6 @@ pub(crate) struct SmallMap<V, const OLDER: usize> {
 }
 
 impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
-    /// The bytes of the shared array. They count even while there is none, so it never lacks them.
-    pub(crate) const BYTES: u64 = size_of::<[Entry<V>; OLDER]>() as u64 + ARC_BYTES;
-
     pub(crate) fn new() -> Self {
         const { assert!(OLDER <= u64::BITS as usize) };
         Self { newest_count: 0, newest: [Entry::default(); INLINE], older_used: 0, older: None }

@@ -70,7 +70,8 @@ fn new_keys_against_a_swap() {
     race_for_two_keys([|model| [model.track(7), model.track(8)], swap_and_track]);
 }
 
-/// A key with a source takes a swap, which must not miss a key of the descriptor.
+/// The first key with a source adds the counters with a swap, which must not miss a key of the
+/// descriptor.
 #[test]
 fn a_new_key_against_one_with_a_source() {
     race_for_two_keys([

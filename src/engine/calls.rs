@@ -69,6 +69,9 @@ impl Engine {
     /// keys, its limit is lower by `min(n, limit / 10)`. A principal's only source so far may fill
     /// the whole limit.
     ///
+    /// A key is counted for its source just after it is admitted. So racing calls of one source may
+    /// each pass its share by one key. The tokens and the key limit stay exact.
+    ///
     /// These rules do not apply to [`track`](Self::track), which answers as if there were no
     /// sources.
     #[inline]
@@ -237,9 +240,7 @@ impl Engine {
     pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
         let now_ms = self.time.at(now_ms);
         self.copy_of(id).map(|principal| match &principal.sources {
-            Some(sources) => {
-                sources.counts.heaviest(principal.quota_state.period_ms(self.config.window_ms()), now_ms)
-            }
+            Some(sources) => sources.counts().heaviest(sources.decay.at(now_ms)),
             None => Vec::new(),
         })
     }

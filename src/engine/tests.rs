@@ -327,6 +327,26 @@ fn a_recent_key_takes_no_swap_while_a_layer_goes_back_to_the_system() {
     assert_eq!(swaps_of(new_keys), 1, "new keys give the layer back");
 }
 
+#[test]
+fn a_new_key_with_a_source_takes_no_swap() {
+    for (key_limit, per_hour) in [(None, 1_000.0), (Some(1_000), 1_000.0), (None, 0.0)] {
+        let config = Config::builder().seed(7).default_key_limit(key_limit);
+        let engine =
+            Engine::new(config.default_quota(crate::Quota::per_hour(per_hour, 1.0).ok()).build().unwrap());
+        let alice = engine.intern("alice", 0);
+        let admit = |key| assert_eq!(engine.track_from(alice, key % 7, key, 0), Decision::Admitted);
+        (0..100).for_each(admit);
+        // A table or a ring may grow once.
+        assert!(swaps_of(|| (100..120).for_each(admit)) <= 1, "{key_limit:?}, {per_hour}");
+    }
+}
+
+/// The memory that a40ac8a4 has reserved for them. With more, fewer principals would get counters.
+#[test]
+fn the_counters_of_sources_take_no_more_memory() {
+    assert!(super::principal::CountedSources::BYTES <= 1_112 + size_of::<crate::memory::NameMemory>() as u64);
+}
+
 /// In each period, a tenant whose table has reached its size replaces one key and renews all
 /// others. None of that may take a swap.
 #[test]

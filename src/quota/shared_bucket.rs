@@ -41,7 +41,7 @@ pub(crate) struct Balance {
     reserve: u64,
 }
 
-/// Tokens that calls without a source have taken, and how far they have moved the empty time.
+/// Tokens that were taken from the bucket itself, and how far they have moved the empty time.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Spent {
     pub(crate) tokens: u64,

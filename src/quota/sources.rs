@@ -5,13 +5,21 @@
 //! half of the counts first falls, until the lightest is 3/4 (after Misra and Gries, 1982). That is
 //! less than the new source's one key, but enough to be listed.
 //!
-//! A counter holds its source, and the moment at which its count has fallen to one. At `now` the
-//! count is `exp((moment - now) / period)`. So it falls to 1/e in a period without being touched.
+//! Counts fall to 1/e in a *period*, which depends on the quota. So the counters measure time in
+//! periods ([`Decay`]), and a change of the quota need not touch them. A counter holds its source,
+//! and the moment at which its count has fallen to one. At `now` the count is `exp(moment - now)`.
+//!
+//! Each counter is one atomic word, so counting a key takes no swap of the principal. The used
+//! counters come first, and none becomes free again.
 
-use crate::small_map::{SmallMap, INLINE};
+use crate::sync::AtomicU128;
+use crate::sync::Ordering::{Relaxed, Release};
 
-/// Counters of one principal. If more sources than that are heavy, nobody is held back.
-const COUNTERS: usize = 64;
+/// The number of one principal's counters. If more sources than that are heavy, nobody is held
+/// back. A model checker gets few, so that its sources take counters from each other.
+const COUNTERS: usize = if cfg!(tollgate_loom) { 4 } else { 64 };
+/// The word of a counter that has no source. Its moment is not a number, unlike that of any other.
+const FREE: u128 = u128::MAX;
 
 /// How many new keys a source brought recently.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -23,98 +31,156 @@ pub struct SourceCount {
     pub new_ids: f64,
 }
 
-/// For each source, the moment at which its count is one, in milliseconds since `first_ms`.
-type Moments = SmallMap<f64, { COUNTERS - INLINE }>;
-
-/// The count at `now` of a counter that is one at `one_at`.
-fn count_at(now: f64, one_at: f64, period_ms: f64) -> f64 {
-    /// Keeps the count finite for a thread whose time is many periods behind.
-    const MOST_PERIODS: f64 = 30.0;
-    ((one_at - now) / period_ms).min(MOST_PERIODS).exp()
+/// The clock of a principal's counters. It turns the engine's time into a [`Moment`].
+#[derive(Clone, Copy)]
+pub(crate) struct Decay {
+    /// The engine's time at which the period got its length.
+    since_ms: u64,
+    /// The periods that had passed by then.
+    periods_before: f64,
+    period_ms: f64,
 }
 
-/// The counters at one moment.
-#[derive(Clone)]
-pub(crate) struct Sources {
-    first_ms: u64,
-    moments: Moments,
+/// A time, in periods since the counters were created.
+#[derive(Clone, Copy)]
+pub(crate) struct Moment(f64);
+
+impl Decay {
+    pub(crate) fn new(period_ms: f64, now_ms: u64) -> Self {
+        Self { since_ms: now_ms, periods_before: 0.0, period_ms }
+    }
+
+    #[inline]
+    pub(crate) fn at(self, now_ms: u64) -> Moment {
+        Moment(self.periods_before + now_ms.saturating_sub(self.since_ms) as f64 / self.period_ms)
+    }
+
+    /// Returns a clock that shows the same moment now, and goes on with another period.
+    pub(crate) fn with_period(self, period_ms: f64, now_ms: u64) -> Self {
+        Self { since_ms: now_ms.max(self.since_ms), periods_before: self.at(now_ms).0, period_ms }
+    }
 }
+
+/// One source and its count.
+#[derive(Clone, Copy)]
+struct Counter {
+    source: u64,
+    /// The moment at which the count is one, in periods.
+    one_at: f64,
+}
+
+impl Counter {
+    fn new(source: u64, count: f64, now: Moment) -> Self {
+        Self { source, one_at: now.0 + count.ln() }
+    }
+
+    fn count(self, now: Moment) -> f64 {
+        /// The highest exponent. It keeps the count finite for a thread whose time is far behind.
+        const MAX_PERIODS: f64 = 30.0;
+        (self.one_at - now.0).min(MAX_PERIODS).exp()
+    }
+
+    fn pack(self) -> u128 {
+        u128::from(self.source) << 64 | u128::from(self.one_at.to_bits())
+    }
+
+    fn unpack(word: u128) -> Option<Self> {
+        (word != FREE).then(|| Self { source: (word >> 64) as u64, one_at: f64::from_bits(word as u64) })
+    }
+
+    /// Stores this counter in `word`. Returns `false` if the word no longer holds `old`.
+    fn replace(self, word: &AtomicU128, old: u128) -> bool {
+        // Release: a call that is refused because of this count must also see the counted key,
+        // which may be its own. `View::is_consistent` has the matching fence.
+        word.compare_exchange(old, self.pack(), Release, Relaxed).is_ok()
+    }
+}
+
+/// The counters of one principal, which all threads share. Reads are wait-free, and changes are
+/// lock-free.
+pub(crate) struct Sources([AtomicU128; COUNTERS]);
 
 impl Sources {
-    /// The bytes that the counters hold outside this value.
-    pub(crate) const BYTES: u64 = Moments::BYTES;
-
-    pub(crate) fn new(first_ms: u64) -> Self {
-        Self { first_ms, moments: Moments::new() }
+    pub(crate) fn new() -> Self {
+        Self(std::array::from_fn(|_| AtomicU128::new(FREE)))
     }
 
-    fn since_first(&self, now_ms: u64) -> f64 {
-        now_ms.saturating_sub(self.first_ms) as f64
+    fn used(&self) -> impl Iterator<Item = Counter> + '_ {
+        self.0.iter().map_while(|word| Counter::unpack(word.load(Relaxed)))
     }
 
-    /// What a source brought recently; 0 if it has no counter.
-    pub(crate) fn count(&self, source: u64, period_ms: f64, now_ms: u64) -> f64 {
-        match self.moments.get(source) {
-            Some(one_at) => count_at(self.since_first(now_ms), one_at, period_ms),
-            None => 0.0,
+    /// Returns how many keys a source brought recently, or 0 if it has no counter.
+    pub(crate) fn count(&self, source: u64, now: Moment) -> f64 {
+        self.used().find(|counter| counter.source == source).map_or(0.0, |counter| counter.count(now))
+    }
+
+    /// Whether at least two sources have a counter, however low it has fallen.
+    pub(crate) fn has_several(&self) -> bool {
+        self.0[1].load(Relaxed) != FREE
+    }
+
+    /// Whether exactly one source has a counter, and that is not `source`.
+    pub(crate) fn has_only_another(&self, source: u64) -> bool {
+        self.used().next().is_some_and(|first| first.source != source) && !self.has_several()
+    }
+
+    /// Gives a source a counter with the count 0, if it has none and one is free.
+    pub(crate) fn note(&self, source: u64) {
+        self.update(source, |counter| counter);
+    }
+
+    /// Adds one key to the count of a source.
+    pub(crate) fn add(&self, source: u64, now: Moment) {
+        let one_more = |counter: Counter| Counter::new(source, counter.count(now) + 1.0, now);
+        while !self.update(source, one_more) && !self.take_lightest(source, now) {}
+    }
+
+    /// Changes the source's counter, or else the first free one. Returns `false` if there is
+    /// neither.
+    fn update(&self, source: u64, change: impl Fn(Counter) -> Counter) -> bool {
+        for word in &self.0 {
+            loop {
+                let old = word.load(Relaxed);
+                let counter = Counter::unpack(old).unwrap_or(Counter { source, one_at: f64::NEG_INFINITY });
+                if counter.source != source {
+                    break;
+                }
+                if change(counter).replace(word, old) {
+                    return true;
+                }
+            }
         }
+        false
     }
 
-    /// How many sources have a counter, however low it has fallen.
-    pub(crate) fn seen(&self) -> usize {
-        self.moments.len()
-    }
-
-    pub(crate) fn has_seen(&self, source: u64) -> bool {
-        self.moments.get(source).is_some()
-    }
-
-    /// Gives a source a counter with the count 0. One must be free.
-    pub(crate) fn note(&mut self, source: u64) {
-        self.moments.insert(source, f64::NEG_INFINITY);
-    }
-
-    /// Counts one more key.
-    pub(crate) fn add(&mut self, source: u64, period_ms: f64, now_ms: u64) {
-        let now = self.since_first(now_ms);
-        let before = self.count(source, period_ms, now_ms);
-        if self.moments.is_full() && self.moments.get(source).is_none() {
-            self.free_lightest(period_ms, now);
-        }
-        self.moments.insert(source, now + period_ms * before.ln_1p());
-    }
-
-    /// Frees the counter of the lightest source. The lighter half of the counts falls first.
+    /// Gives the lightest source's counter to `source`, with one key, and lets the lighter half of
+    /// the counts fall. Returns `false` and changes nothing if another thread came in between.
     #[cold]
-    fn free_lightest(&mut self, period_ms: f64, now: f64) {
-        let mut lightest_first: Vec<_> = self.moments.entries().collect();
-        lightest_first.sort_unstable_by(|(_, one), (_, other)| one.total_cmp(other));
-        let (lightest, one_at) = lightest_first[0];
-        self.moments.remove(lightest);
-        let lost = count_at(now, one_at, period_ms) - 0.75;
-        if lost <= 0.0 {
-            return;
+    fn take_lightest(&self, source: u64, now: Moment) -> bool {
+        let mut lightest_first: Vec<_> = self.used().zip(&self.0).collect();
+        lightest_first.sort_unstable_by(|(one, _), (other, _)| one.one_at.total_cmp(&other.one_at));
+        let (lightest, word) = lightest_first[0];
+        let has_counter = lightest_first.iter().any(|(counter, _)| counter.source == source);
+        if has_counter || !Counter::new(source, 1.0, now).replace(word, lightest.pack()) {
+            return false;
         }
-        for &(source, one_at) in &lightest_first[1..COUNTERS / 2] {
-            let count = count_at(now, one_at, period_ms) - lost;
-            self.moments.insert(source, now + period_ms * count.ln());
+        let lost = lightest.count(now) - 0.75;
+        if lost > 0.0 {
+            for &(counter, word) in &lightest_first[1..COUNTERS / 2] {
+                // This fails for a source that has just brought a key, which then keeps its count.
+                Counter::new(counter.source, counter.count(now) - lost, now).replace(word, counter.pack());
+            }
         }
+        true
     }
 
-    /// Keeps the counts when the period becomes `times` as long.
-    pub(crate) fn stretch(&mut self, times: f64, now_ms: u64) {
-        let now = self.since_first(now_ms);
-        let before = self.moments.clone();
-        for (source, one_at) in before.entries() {
-            self.moments.insert(source, now + (one_at - now) * times);
-        }
-    }
-
-    /// Sources that brought a key recently, the heaviest first.
-    pub(crate) fn heaviest(&self, period_ms: f64, now_ms: u64) -> Vec<SourceCount> {
-        let now = self.since_first(now_ms);
-        let read = |(source, one_at)| SourceCount { source, new_ids: count_at(now, one_at, period_ms) };
-        let mut counts: Vec<_> = self.moments.entries().map(read).collect();
+    /// Returns the sources that brought a key recently, the heaviest first.
+    pub(crate) fn heaviest(&self, now: Moment) -> Vec<SourceCount> {
+        let read = |counter: Counter| SourceCount { source: counter.source, new_ids: counter.count(now) };
+        let mut counts: Vec<_> = self.used().map(read).collect();
+        // Racing calls may have taken over two counters for one source. Only the first is in use.
+        counts.sort_by_key(|count| count.source);
+        counts.dedup_by_key(|count| count.source);
         counts.retain(|count| count.new_ids >= 0.5);
         counts.sort_by(|one, other| other.new_ids.total_cmp(&one.new_ids));
         counts
@@ -129,6 +195,10 @@ mod tests {
 
     const HOUR: f64 = 3_600_000.0;
 
+    fn at(now_ms: u64) -> Moment {
+        Decay::new(HOUR, 0).at(now_ms)
+    }
+
     proptest! {
         /// Counts are exact while there are enough counters. With more sources, nobody is counted
         /// too high.
@@ -137,15 +207,15 @@ mod tests {
             sources_to_draw in 1..200_u64,
             keys in prop::collection::vec((any::<u64>(), 0..600_000_u64), 1..400),
         ) {
-            let (mut counted, mut times, mut now) = (Sources::new(0), HashMap::<u64, Vec<u64>>::new(), 0);
+            let (counted, mut times, mut now) = (Sources::new(), HashMap::<u64, Vec<u64>>::new(), 0);
             for (source, pause) in keys {
                 let source = source % sources_to_draw;
                 now += pause;
-                counted.add(source, HOUR, now);
+                counted.add(source, at(now));
                 let times = times.entry(source).or_default();
                 times.push(now);
                 let truth: f64 = times.iter().map(|at| (-((now - at) as f64) / HOUR).exp()).sum();
-                let count = counted.count(source, HOUR, now);
+                let count = counted.count(source, at(now));
                 prop_assert!(count <= truth + 1e-6, "{count} counted, {truth} brought");
                 prop_assert!(count >= 1.0 - 1e-9);
                 prop_assert!(sources_to_draw > COUNTERS as u64 || (count - truth).abs() < 1e-6);
@@ -153,31 +223,32 @@ mod tests {
         }
     }
 
-    fn many(mut sources: Sources, source: impl IntoIterator<Item = u64>, now_ms: u64) -> Sources {
-        source.into_iter().for_each(|source| sources.add(source, HOUR, now_ms));
+    fn many(sources: Sources, source: impl IntoIterator<Item = u64>, now_ms: u64) -> Sources {
+        source.into_iter().for_each(|source| sources.add(source, at(now_ms)));
         sources
     }
 
     #[test]
     fn a_heavy_source_keeps_its_counter_beside_many_light_ones() {
-        let sources = many(Sources::new(0), [u64::MAX; 100], 0);
+        let sources = many(Sources::new(), [u64::MAX; 100], 0);
         let sources = many(sources, 0..10_000, 60_000);
-        assert!((sources.count(u64::MAX, HOUR, 60_000) - 98.3).abs() < 0.1);
-        assert_eq!(sources.heaviest(HOUR, 60_000)[0].source, u64::MAX);
+        assert!((sources.count(u64::MAX, at(60_000)) - 98.3).abs() < 0.1);
+        assert_eq!(sources.heaviest(at(60_000))[0].source, u64::MAX);
     }
 
     #[test]
     fn a_count_falls_also_after_a_change_to_a_much_shorter_period() {
-        let mut sources = many(Sources::new(0), [7; 100], 0);
-        sources.add(7, 1000.0, 0);
-        assert!(sources.count(7, 1000.0, 0).is_finite());
-        assert!(sources.count(7, 1000.0, 60_000) < 1e-9);
+        let sources = many(Sources::new(), [7; 100], 5_000);
+        let decay = Decay::new(HOUR, 0).with_period(1000.0, 5_000);
+        sources.add(7, decay.at(5_000));
+        assert!((sources.count(7, decay.at(5_000)) - 101.0).abs() < 1e-6);
+        assert!(sources.count(7, decay.at(65_000)) < 1e-9);
     }
 
     #[test]
     fn small_additions_to_a_large_count_are_not_lost() {
-        let sources = many(Sources::new(0), (0..1_000_000).map(|_| 7), 31_536_000_000);
-        let count = sources.count(7, HOUR, 31_536_000_000);
+        let sources = many(Sources::new(), (0..1_000_000).map(|_| 7), 31_536_000_000);
+        let count = sources.count(7, at(31_536_000_000));
         assert!((count / 1e6 - 1.0).abs() < 1e-3, "{count}");
     }
 }

@@ -7,6 +7,7 @@ mod limiter;
 mod model;
 mod order;
 mod scenario;
+mod sources;
 
 use model::{Answer, Model, Step};
 use order::Event;

@@ -100,8 +100,8 @@ impl Counts {
         }
     }
 
-    /// Adds these counts to the principal's statistics. Call it only after the counted plans have
-    /// taken effect.
+    /// Adds these counts to the principal's statistics, and to the count of the call's source. Call
+    /// it only after the counted plans have taken effect.
     #[inline(always)]
     pub(super) fn publish(self, call: &Call<'_>, state: &State<'_>) {
         let add = |counter: &AtomicU64, count: u32| {
@@ -115,6 +115,9 @@ impl Counts {
         add(&shared.ghost_hits, self.ghost_hits);
         if self.admitted > 0 {
             shared.rate.record_many(self.admitted, state.window.now_ms, state.window.window_ms);
+            if let Operation::Charge { source: Some(source) } = call.operation {
+                state.count_for_source(source, self.admitted);
+            }
         }
         call.count_known(self.known as usize);
     }

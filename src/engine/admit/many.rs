@@ -8,7 +8,8 @@
 //! replaces the principal by a changed copy. That copy carries a list of these *pending* keys.
 //!
 //! A principal with a *key limit* (a maximum number of known keys) stores its keys in a hash
-//! *table*. Recording a key there needs no swap, so such keys are decided one by one.
+//! *table*. Recording a key there needs no swap, so such keys are decided one by one. So are keys
+//! with a source under a token bucket, because each changes the source's share.
 
 use super::call::{set_bits, Call, Counts};
 use crate::decision::Decision;
@@ -160,6 +161,10 @@ impl Engine {
     ) -> usize {
         // Sharing a swap saves nothing for a single key, or for keys that go to a table.
         if keys.len() == 1 || view.table().is_some() {
+            return 0;
+        }
+        // A source's count rises only after the swap, but may decide about its next key.
+        if matches!(call.operation, Operation::Charge { source: Some(_) }) && view.has_token_bucket() {
             return 0;
         }
         call.slot.note_call(view.window.now_ms);

@@ -332,12 +332,10 @@ impl Engine {
         }
         let config = self.config.limiter_config();
         let now_ms = window.now_ms;
-        let period_ms = next.quota_state.period_ms(config.window_ms);
         next.quota_state = next.quota_state.changed(limits.quota, limits.is_own_quota, config, now_ms);
         if let Some(sources) = &mut next.sources {
-            Arc::make_mut(sources)
-                .counts
-                .stretch(next.quota_state.period_ms(config.window_ms) / period_ms, now_ms);
+            let period_ms = next.quota_state.period_ms(config.window_ms);
+            Arc::make_mut(sources).decay = sources.decay.with_period(period_ms, now_ms);
         }
     }
 }

@@ -22,10 +22,11 @@ mod sweep;
 pub(crate) use shortage::Shortage;
 
 use super::keys::Overfill;
-use super::principal::{Attempt, CountedSources, Principal, PrincipalId, State};
+use super::principal::{Attempt, CountedSources, Principal, PrincipalId, SharedSources, State};
 use super::registry::Slot;
 use super::Engine;
 use crate::memory::{NameMemory, Reservation};
+use crate::quota::sources::Decay;
 use crate::ring::{Layer, Window};
 use crate::sync::{pause, Arc, Ordering::Relaxed};
 use std::collections::BinaryHeap;
@@ -135,9 +136,11 @@ impl Engine {
             self.ignored_sources.fetch_add(1, Relaxed);
             return;
         };
-        let sources = Arc::new(CountedSources::new(memory, now_ms));
-        self.change(id, |next, _| {
-            next.sources.get_or_insert_with(|| Arc::clone(&sources));
+        let shared = Arc::new(SharedSources::new(memory));
+        self.change(id, |next, window| {
+            let decay = Decay::new(next.quota_state.period_ms(window.window_ms), now_ms);
+            next.sources
+                .get_or_insert_with(|| Arc::new(CountedSources { shared: Arc::clone(&shared), decay }));
             Some(())
         });
     }

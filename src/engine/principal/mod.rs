@@ -25,7 +25,8 @@ pub(crate) use view::{Loaded, Published, View};
 
 use super::keys::{table, Keys, EXACT_SET_CAPACITY};
 use crate::config::Config;
-use crate::quota::{sources::Sources, state::QuotaState, windowed_limiter::SAMPLES_BYTES, Limiter};
+use crate::quota::sources::{Decay, Sources};
+use crate::quota::{state::QuotaState, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::ring::Window;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
 use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
@@ -92,20 +93,33 @@ pub(crate) struct Shared {
     pub(crate) rate: Sliding,
 }
 
-/// The counts of a principal's sources, together with the memory reservation for them.
+/// The counters of a principal's sources, together with the memory reservation for them. All values
+/// of the principal share them, and they change in place.
+pub(crate) struct SharedSources {
+    counts: Sources,
+    _memory: NameMemory,
+}
+
+impl SharedSources {
+    pub(crate) fn new(memory: NameMemory) -> Self {
+        Self { counts: Sources::new(), _memory: memory }
+    }
+}
+
+/// A principal's counters of sources, and the clock by which their counts fall. A change of the
+/// quota replaces only the clock.
 #[derive(Clone)]
 pub(crate) struct CountedSources {
-    pub(crate) counts: Sources,
-    /// The reservation for the counts. All copies of the counts share it.
-    _memory: Arc<NameMemory>,
+    pub(crate) shared: Arc<SharedSources>,
+    pub(crate) decay: Decay,
 }
 
 impl CountedSources {
-    pub(crate) const BYTES: u64 =
-        (size_of::<Self>() + size_of::<NameMemory>()) as u64 + 2 * ARC_BYTES + Sources::BYTES;
+    pub(crate) const BYTES: u64 = (size_of::<Self>() + size_of::<SharedSources>()) as u64 + 2 * ARC_BYTES;
 
-    pub(crate) fn new(memory: NameMemory, now_ms: u64) -> Self {
-        Self { counts: Sources::new(now_ms), _memory: Arc::new(memory) }
+    #[inline(always)]
+    pub(crate) fn counts(&self) -> &Sources {
+        &self.shared.counts
     }
 }
 
@@ -189,7 +203,7 @@ impl Principal {
     /// counts of sources.
     fn source_count(&self, source: u64, window: Window) -> f64 {
         let Some(sources) = &self.sources else { return 0.0 };
-        sources.counts.count(source, self.quota_state.period_ms(window.window_ms), window.now_ms)
+        sources.counts().count(source, sources.decay.at(window.now_ms))
     }
 
     /// Returns how many keys of the key limit a source must leave free for other sources. That is
@@ -198,7 +212,7 @@ impl Principal {
     fn headroom_for_others(&self, source_count: Option<f64>, window: Window) -> u64 {
         // A call without a source leaves nothing free. Nor does the only source so far.
         let (Some(source_count), Some(sources)) = (source_count, &self.sources) else { return 0 };
-        if sources.counts.seen() < 2 {
+        if !sources.counts().has_several() {
             return 0;
         }
         // Under a quota with a small burst, a count covers only a part of the window.
@@ -209,29 +223,8 @@ impl Principal {
     /// Returns whether `source` is new to a principal that has seen exactly one other source.
     /// Always returns `false` without a key limit.
     fn is_second_source(&self, source: u64) -> bool {
-        let is_second =
-            |sources: &Arc<CountedSources>| sources.counts.seen() == 1 && !sources.counts.has_seen(source);
-        self.has_key_limit() && self.sources.as_ref().is_some_and(is_second)
-    }
-
-    /// Records that the principal has a second source, so that each must leave a part of the key
-    /// limit free. Returns `None` and changes nothing if `source` is not a new second source.
-    pub(crate) fn note_second_source(&mut self, source: u64) -> Option<()> {
-        // Another call may have been faster.
-        if !self.is_second_source(source) {
-            return None;
-        }
-        Arc::make_mut(self.sources.as_mut()?).counts.note(source);
-        Some(())
-    }
-
-    /// Adds one key to the count of a source. Does nothing if the principal has no counts of
-    /// sources.
-    fn count_source(&mut self, source: u64, window: Window) {
-        if let Some(sources) = &mut self.sources {
-            let period_ms = self.quota_state.period_ms(window.window_ms);
-            Arc::make_mut(sources).counts.add(source, period_ms, window.now_ms);
-        }
+        self.has_key_limit()
+            && self.sources.as_ref().is_some_and(|sources| sources.counts().has_only_another(source))
     }
 
     /// Returns the number of this principal's Known answers. `of_slot` is the slot's count, which

@@ -92,7 +92,6 @@ pub(crate) struct Record {
     /// What the key takes from the quota. `None` if the key is not charged, because it is only
     /// renewed, or was passed to `remember`.
     pub(crate) payment: Option<Payment>,
-    source: Option<u64>,
     pub(crate) is_recently_expired: bool,
 }
 
@@ -111,12 +110,11 @@ impl Record {
     }
 
     /// Returns whether this change is small enough for a descriptor: it only writes the key, and
-    /// may take one token from a token bucket.
+    /// may take one token from a token bucket, but not from its reserve.
     #[inline(always)]
     pub(super) fn fits_into_descriptor(&self) -> bool {
         matches!(self.found, Found::Absent | Found::OlderInTable)
-            && self.source.is_none()
-            && !matches!(self.payment, Some(Payment::Place { .. }))
+            && matches!(self.payment, None | Some(Payment::Free | Payment::Token(_)))
     }
 }
 
@@ -136,9 +134,6 @@ impl Principal {
         if let Some(payment) = record.payment {
             self.quota_state.pay(payment);
             self.admitted = self.admitted.wrapping_add(1);
-        }
-        if let Some(source) = record.source {
-            self.count_source(source, window);
         }
         match record.found {
             Found::OlderInLayer(index) => self.keys.ring.count_moved(index, 1),
@@ -204,7 +199,6 @@ impl State<'_> {
             found: Found::Absent,
             destination,
             payment,
-            source,
             is_recently_expired,
         }))
     }
@@ -217,14 +211,9 @@ impl State<'_> {
         Ok(match self.destination(lookup, attempt)? {
             Destination::NewestLayer(_) if found != Found::OlderInSet => Plan::SetBits(found),
             Destination::Nowhere if found != Found::Absent => Plan::Known,
-            destination => Plan::Record(Record {
-                key,
-                found,
-                destination,
-                payment: None,
-                source: None,
-                is_recently_expired: false,
-            }),
+            destination => {
+                Plan::Record(Record { key, found, destination, payment: None, is_recently_expired: false })
+            }
         })
     }
 

@@ -104,6 +104,26 @@ impl<'a> State<'a> {
         self.principal.keys.count_recent(keys, seed, self.window)
     }
 
+    /// Whether a token bucket limits the principal's new keys.
+    pub(crate) fn has_token_bucket(&self) -> bool {
+        self.principal.quota_state.quota().is_some() && !self.principal.quota_state.is_windowed()
+    }
+
+    /// Adds admitted keys to the count of a source, if the principal has counters of sources.
+    pub(crate) fn count_for_source(&self, source: u64, keys: u32) {
+        if let Some(sources) = &self.principal.sources {
+            let now = sources.decay.at(self.window.now_ms);
+            (0..keys).for_each(|_| sources.counts().add(source, now));
+        }
+    }
+
+    /// Gives a source a counter without a key, if the principal has a free one.
+    pub(crate) fn note_source(&self, source: u64) {
+        if let Some(sources) = &self.principal.sources {
+            sources.counts().note(source);
+        }
+    }
+
     /// Returns what one new key would take from the quota. If the quota or the key limit refuses
     /// the key, returns the reason and the time to wait.
     #[inline(always)]

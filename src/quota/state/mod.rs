@@ -103,7 +103,11 @@ pub(crate) struct Refused {
 pub(crate) enum Payment {
     Free,
     Token(Balance),
-    Place { at_ms: u64 },
+    /// A token that a source gets from the reserve, because the bucket itself is empty.
+    FromReserve(Balance),
+    Place {
+        at_ms: u64,
+    },
 }
 
 /// A principal's quota at one moment.
@@ -146,7 +150,13 @@ impl QuotaState {
     pub(crate) fn payment(&self, count: Option<f64>, spent: Spent, now_ms: u64) -> Result<Payment, Refused> {
         let Some(meter) = self.meter() else { return Ok(Payment::Free) };
         let payment = match meter {
-            Meter::Bucket(bucket) => bucket.after(spent).charge(count, now_ms).map(Payment::Token),
+            Meter::Bucket(bucket) => {
+                let bucket = bucket.after(spent);
+                bucket.charge(count, now_ms).map(|balance| match bucket.ticks_to(balance) {
+                    0 => Payment::FromReserve(balance),
+                    _ => Payment::Token(balance),
+                })
+            }
             // It promises a bound for every window, and has no reserve to share by source.
             Meter::Window(window) => window.free_place(now_ms).map(|at_ms| Payment::Place { at_ms }),
         };
@@ -158,14 +168,16 @@ impl QuotaState {
     pub(crate) fn pay(&mut self, payment: Payment) {
         match (payment, &mut self.meter) {
             (Payment::Free, _) => return,
-            (Payment::Token(balance), Some(Meter::Bucket(bucket))) => bucket.set(balance),
+            (Payment::Token(balance) | Payment::FromReserve(balance), Some(Meter::Bucket(bucket))) => {
+                bucket.set(balance);
+            }
             (Payment::Place { at_ms }, Some(Meter::Window(window))) => window.take(at_ms),
             _ => unreachable!("the payment is of another quota state"),
         }
         self.charged = self.charged.saturating_add(1);
     }
 
-    /// What is spent after one more key without a source, for which there must be a token. Not for
+    /// What is spent after one more key, for which the bucket itself must have a token. Not for
     /// a windowed limiter, whose samples no number can hold.
     #[inline(always)]
     pub(crate) fn one_more(&self, spent: Spent, now_ms: u64) -> Spent {
