@@ -4,7 +4,8 @@
 //! few entries stand in the map itself. The others stand in an array that clones share, and a word
 //! says which of its places count. Only when the newest entries overflow is that array copied.
 //!
-//! A map with few entries is read without a second cache miss.
+//! A map with few entries is read without a second cache miss. The array is sorted by key, so a
+//! full map is searched in six steps.
 
 use crate::sync::Arc;
 
@@ -23,7 +24,8 @@ struct Entry<V> {
 pub(crate) struct SmallMap<V, const OLDER: usize> {
     newest_count: usize,
     newest: [Entry<V>; INLINE],
-    /// A bit for each place of `older` that holds an entry. No key has two entries.
+    /// A bit for each place of `older` that holds an entry. No key has two entries. Up to the
+    /// last of these places the array is sorted, and the free places have keys, too.
     older_used: u64,
     /// Only there while it is needed, so that small principals lie close together.
     older: Option<Arc<[Entry<V>; OLDER]>>,
@@ -78,8 +80,12 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
     #[inline]
     fn older_place_of(&self, key: u64) -> Option<usize> {
         let end = (u64::BITS - self.older_used.leading_zeros()) as usize;
-        let mut entries = self.older()[..end].iter().enumerate();
-        entries.position(|(place, entry)| entry.key == key && self.is_used(place))
+        let sorted = &self.older()[..end];
+        // Producer IDs and other serial numbers grow, so a new one needs no search.
+        if key > sorted.last()?.key {
+            return None;
+        }
+        sorted.binary_search_by_key(&key, |entry| entry.key).ok().filter(|&place| self.is_used(place))
     }
 
     #[inline]
@@ -101,13 +107,20 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
     /// Moves as many as fit. That is at least one, because the map is not full.
     fn move_newest_to_older(&mut self) {
         let older = Arc::make_mut(self.older.get_or_insert_with(|| Arc::new([Entry::default(); OLDER])));
-        while self.newest_count > 0 {
-            let free = self.older_used.trailing_ones();
-            let Some(place) = older.get_mut(free as usize) else { break };
-            self.newest_count -= 1;
-            *place = self.newest[self.newest_count];
-            self.older_used |= 1 << free;
+        let mut length = 0;
+        for place in places_in(self.older_used) {
+            older[length] = older[place];
+            length += 1;
         }
+        while self.newest_count > 0 && length < OLDER {
+            self.newest_count -= 1;
+            let moved = self.newest[self.newest_count];
+            let place = older[..length].partition_point(|entry| entry.key < moved.key);
+            older.copy_within(place..length, place + 1);
+            older[place] = moved;
+            length += 1;
+        }
+        self.older_used = u64::MAX >> (u64::BITS as usize - length);
     }
 
     #[inline(always)]
@@ -140,28 +153,27 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
                 self.remove(self.newest[place].key);
             }
         }
-        for place in self.older_places() {
+        for place in places_in(self.older_used) {
             if !keep(self.older()[place].value) {
                 self.remove_older(place);
             }
         }
     }
 
-    /// The places of `older` that are used now.
-    fn older_places(&self) -> impl Iterator<Item = usize> {
-        let mut rest = self.older_used;
-        std::iter::from_fn(move || {
-            let place = (rest != 0).then(|| rest.trailing_zeros())?;
-            rest &= rest - 1;
-            Some(place as usize)
-        })
-    }
-
     /// The keys and their values, in no order.
     pub(crate) fn entries(&self) -> impl Iterator<Item = (u64, V)> + '_ {
-        let older = self.older_places().map(|place| &self.older()[place]);
+        let older = places_in(self.older_used).map(|place| &self.older()[place]);
         older.chain(&self.newest[..self.newest_count]).map(|entry| (entry.key, entry.value))
     }
+}
+
+/// Returns the numbers of the bits that are set in `used`, the lowest first.
+fn places_in(mut used: u64) -> impl Iterator<Item = usize> {
+    std::iter::from_fn(move || {
+        let place = (used != 0).then(|| used.trailing_zeros())?;
+        used &= used - 1;
+        Some(place as usize)
+    })
 }
 
 #[cfg(test)]
