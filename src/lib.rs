@@ -13,7 +13,8 @@
 //!
 #![doc = include_str!("../docs/library.md")]
 #![allow(clippy::needless_doctest_main, reason = "the page shows whole programs")]
-// Only src/ffi, src/jni, src/ring/vector.rs and src/memory/mapped.rs allow unsafe code.
+// Only src/ffi, src/jni, src/ring/vector.rs, src/memory/mapped.rs and src/time/ticks.rs allow
+// unsafe code.
 #![deny(unsafe_code)]
 
 /// How to use [`Engine`], which is below the limiter.

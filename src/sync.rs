@@ -10,6 +10,21 @@ pub(crate) use std::sync::{Arc, OnceLock};
 /// The two counts that an `Arc` allocates beside its value.
 pub(crate) const ARC_BYTES: u64 = 2 * size_of::<usize>() as u64;
 
+/// A flag for a `static`, which one thread of the process gets to set. No model checker replaces it,
+/// because their atomics cannot be static.
+pub(crate) struct ProcessFlag(std::sync::atomic::AtomicBool);
+
+impl ProcessFlag {
+    pub(crate) const fn new() -> Self {
+        Self(std::sync::atomic::AtomicBool::new(false))
+    }
+
+    /// Sets the flag, and returns `true` if it was not set. Relaxed, because it publishes nothing.
+    pub(crate) fn is_first_to_set(&self) -> bool {
+        !self.0.swap(true, std::sync::atomic::Ordering::Relaxed)
+    }
+}
+
 #[cfg(not(tollgate_loom))]
 mod real {
     use super::{step, Arc};

@@ -6,9 +6,11 @@
 //! The lead changes by compare-and-swap, and publishes the clock that is left. All other orderings
 //! are relaxed: a caller that reads an old value answers as if it had come a moment earlier.
 
+mod cached;
 mod clock;
 mod run;
 pub(crate) mod source;
+mod ticks;
 
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};

@@ -21,6 +21,7 @@ static tollgate_engine *engine;
 static tollgate_bloom_filter *filter;
 static uint32_t alice;
 static tollgate_bloom_filter *small_filter;
+static tollgate_bloom_filter *short_filter;
 static char path[64];
 static atomic_bool stop;
 
@@ -62,6 +63,26 @@ static int count_keys_of_children(void) {
         count += tollgate_bloom_filter_contains(filter, tollgate_integer(key));
     }
     return count;
+}
+
+/* The forking thread has just read the library's clock. In the child, that clock must go on from
+ * there: a key stays for the window of a second, and at most a third longer. */
+static bool child_has_the_right_time(void) {
+    const struct timespec pause = {0, 20000000};
+    const tollgate_key key = tollgate_text("timed");
+    uint64_t before_insert = now_ms();
+    tollgate_bloom_filter_insert(short_filter, key);
+    uint64_t after_insert = now_ms();
+    for (;;) {
+        uint64_t before_lookup = now_ms();
+        if (!tollgate_bloom_filter_contains(short_filter, key)) {
+            return now_ms() - before_insert >= 998;
+        }
+        if (before_lookup - after_insert > 1340) {
+            return false;
+        }
+        nanosleep(&pause, NULL);
+    }
 }
 
 /* Uses new IDs and new names, so that it meets any lock that another thread left behind. */
@@ -111,6 +132,7 @@ int main(void) {
     pthread_t saver;
     snprintf(path, sizeof path, "/tmp/tollgate-fork-%ld", (long)getpid());
     tollgate_bloom_filter_new(100, 3600000, 0.01, &small_filter, NULL, 0);
+    tollgate_bloom_filter_new(100, 1000, 1e-6, &short_filter, NULL, 0);
     pthread_create(&saver, NULL, keep_saving, &has_save_failed);
 
     pthread_t threads[THREADS];
@@ -121,9 +143,10 @@ int main(void) {
     }
     int passed = 0;
     for (int i = 0; i < FORKS; i++) {
+        tollgate_bloom_filter_insert(short_filter, tollgate_integer(0));
         pid_t pid = fork();
         if (pid == 0) {
-            _exit(child());
+            _exit(i > 0 || child_has_the_right_time() ? child() : 4);
         }
         int status = -1;
         waitpid(pid, &status, 0);
@@ -139,6 +162,7 @@ int main(void) {
     }
     pthread_join(saver, NULL);
     tollgate_bloom_filter_free(small_filter);
+    tollgate_bloom_filter_free(short_filter);
     if (has_save_failed || remove(path) != 0) {
         puts("fork: a save of the parent has failed");
         return 1;
