@@ -36,6 +36,16 @@ impl<'a> Block<'a> {
         }
     }
 
+    /// Returns a bit for each of the blocks that contains the key, the lowest for the first block.
+    /// Wait-free.
+    #[inline(always)]
+    pub(crate) fn which_contain(blocks: [Self; 3], bits: u64) -> u32 {
+        let [first, second, third] = blocks;
+        vector::which_contain([first.0, second.0, third.0], bits).unwrap_or_else(|| {
+            blocks.iter().rfold(0, |found, block| found << 1 | u32::from(block.contains(bits)))
+        })
+    }
+
     #[cfg_attr(any(target_arch = "x86_64", target_arch = "aarch64"), inline(never))]
     fn contains_scalar(self, bits: u64) -> bool {
         // Reads all words without a branch: they share a cache line, and a hit needs all of them.
@@ -117,6 +127,16 @@ mod tests {
                 prop_assert_eq!(answers(block), (false, false));
                 held.fetch_xor(mask(bits, word), Relaxed);
             }
+        }
+
+        #[test]
+        fn three_blocks_at_once_get_their_own_answers(words: [[u64; WORDS]; 3], bits: u64, has_key: [bool; 3]) {
+            let lines = words.map(|words| words.map(AtomicU64::new));
+            let blocks = lines.each_ref().map(Block);
+            (0..3).filter(|&index| has_key[index]).for_each(|index| blocks[index].set(bits));
+            let found = Block::which_contain(blocks, bits);
+            prop_assert_eq!([1, 2, 4].map(|bit| found & bit != 0), blocks.map(|block| block.contains_scalar(bits)));
+            prop_assert!(found < 8);
         }
     }
 
