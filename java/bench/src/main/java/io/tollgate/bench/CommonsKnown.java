@@ -1,6 +1,7 @@
 package io.tollgate.bench;
 
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import org.apache.commons.codec.digest.MurmurHash3;
 import org.apache.commons.collections4.bloomfilter.EnhancedDoubleHasher;
 import org.apache.commons.collections4.bloomfilter.Hasher;
@@ -23,7 +24,7 @@ public class CommonsKnown {
     long[] newest;
 
     private Shape shape;
-    private LayeredBloomFilter<SimpleBloomFilter> filter;
+    private SimpleBloomFilter[] newestFirst;
 
     @Setup
     public void fill() {
@@ -33,7 +34,7 @@ public class CommonsKnown {
         LayerManager.Builder<SimpleBloomFilter> layers = LayerManager.builder();
         layers.setSupplier(() -> new SimpleBloomFilter(shape));
         layers.setCleanup(LayerManager.Cleanup.onMaxSize(Ids.LAYERS));
-        filter = new LayeredBloomFilter<>(shape, layers.get());
+        LayeredBloomFilter<SimpleBloomFilter> filter = new LayeredBloomFilter<>(shape, layers.get());
         for (int layer = Ids.LAYERS - 1; layer >= 0; layer--) {
             for (long id = Ids.first(layer, perLayer); id < Ids.first(layer + 1, perLayer); id++) {
                 filter.merge(hasher(id));
@@ -45,17 +46,24 @@ public class CommonsKnown {
         if (filter.getDepth() != Ids.LAYERS) {
             throw new IllegalStateException("commons-collections has " + filter.getDepth() + " layers");
         }
+        newestFirst = new SimpleBloomFilter[Ids.LAYERS];
+        Arrays.setAll(newestFirst, age -> filter.get(Ids.LAYERS - 1 - age));
         newest = Ids.shuffled(0, perLayer);
         Ids.check("commons-collections", newest, this::contains);
     }
 
     /**
-     * Asks layer by layer, in the filter's own order: the oldest first. The filter's {@code
-     * contains} gives the same answer, but creates a full-size filter for each call.
+     * Asks layer by layer, the newest first, which is the fastest way. The filter's {@code contains}
+     * gives the same answer, but asks the oldest first, and creates a full-size filter for each call.
      */
     boolean contains(long id) {
         IndexExtractor indices = hasher(id).indices(shape);
-        return !filter.processBloomFilters(layer -> !layer.contains(indices));
+        for (SimpleBloomFilter layer : newestFirst) {
+            if (layer.contains(indices)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static Hasher hasher(long id) {
