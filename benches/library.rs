@@ -173,6 +173,31 @@ fn broker(sleepers: usize) -> Results {
     [new, known, refused].concat()
 }
 
+/// The same call for new keys of a single user, on one thread and on two. A time is for one key of
+/// either thread.
+fn broker_threads() -> Results {
+    let keys = key_count() as u64 / 16;
+    let nanoseconds = |threads: usize| {
+        let engine = Gate::new(roomy().default_quota(Quota::per_hour(10.0 * keys as f64, 1.0).ok())).engine;
+        let id = engine.intern("alice", 0);
+        let add_keys = |thread: usize| {
+            for key in thread as u64 * keys..(thread as u64 + 1) * keys {
+                if engine.touch(id, key, 0) == Touch::New {
+                    assert!(matches!(
+                        engine.track_from(id, key % 7, key, 0),
+                        Decision::Admitted | Decision::Known
+                    ));
+                }
+            }
+        };
+        common::threads::measure(threads, add_keys) / (threads as u64 * keys) as f64
+    };
+    vec![
+        ("broker/one_user/one".to_owned(), nanoseconds(1)),
+        ("broker/one_user/two".to_owned(), nanoseconds(2)),
+    ]
+}
+
 fn main() {
     compare(
         "library",
@@ -184,6 +209,7 @@ fn main() {
             ("broker/0", || broker(0)),
             ("broker/30", || broker(30)),
             ("broker/200", || broker(200)),
+            ("broker/one_user", broker_threads),
         ],
     );
 }

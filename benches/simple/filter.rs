@@ -10,7 +10,7 @@ use crate::rings::{FastbloomRing, ProbabilisticRing, SbbfRing};
 use crate::streams::{Mix, Zipf};
 use crate::timer::Timer;
 use std::hint::black_box;
-use std::time::Instant;
+use std::time::{Instant, UNIX_EPOCH};
 use tollgate::{AsKey, LayeredBloomFilter};
 
 const MILLION: u64 = 1_000_000;
@@ -66,6 +66,9 @@ trait Contestant<K> {
     /// Returns how many answers were true.
     fn handle(&mut self, call: Call, keys: &[K]) -> usize;
 
+    /// Gets ready for a stream with these keys. This is not timed.
+    fn prepare(&mut self, _call: Call, _keys: &[K]) {}
+
     /// Adds the first keys of a period in the fastest way.
     fn fill(&mut self, keys: &[K]) {
         for request in keys.chunks(REQUEST) {
@@ -87,6 +90,44 @@ impl<K: Key> Contestant<K> for LayeredBloomFilter {
             Call::InsertMany => count(&self.insert_many(keys), |&answer| answer),
             Call::ContainsMany => count(&self.contains_many(keys), |&answer| answer),
         }
+    }
+}
+
+/// A filter with its default clock. No benchmark can move that clock on, so a filter with a replaced
+/// clock lives through the periods, and each stream runs on a restored copy of it.
+struct DefaultClock {
+    expected_keys: u64,
+    original: LayeredBloomFilter,
+    copy: Option<LayeredBloomFilter>,
+}
+
+impl DefaultClock {
+    fn new(expected_keys: u64) -> Self {
+        // A restore goes on at the time of the snapshot if that is ahead of the system's date.
+        let start = Instant::now();
+        let ahead = UNIX_EPOCH.elapsed().unwrap() + WINDOW;
+        let builder = LayeredBloomFilter::builder(expected_keys, WINDOW, RATE);
+        Self {
+            expected_keys,
+            original: builder.clock(move || ahead + since(start)).build().unwrap(),
+            copy: None,
+        }
+    }
+}
+
+impl<K: Key> Contestant<K> for DefaultClock {
+    fn handle(&mut self, call: Call, keys: &[K]) -> usize {
+        self.copy.as_mut().unwrap().handle(call, keys)
+    }
+
+    fn prepare(&mut self, call: Call, keys: &[K]) {
+        let builder = LayeredBloomFilter::builder(self.expected_keys, WINDOW, RATE);
+        self.copy = Some(builder.restore(&self.original.snapshot().unwrap()).unwrap());
+        self.original.handle(call, keys);
+    }
+
+    fn fill(&mut self, keys: &[K]) {
+        self.original.fill(keys);
     }
 }
 
@@ -186,6 +227,7 @@ impl<K: Key> Race<K> {
     fn measure(&mut self, name: &str, call: Call, keys: &[K], per_turn: usize, true_percent: u64) {
         let expected_true = per_turn * true_percent as usize / 100;
         for (contestant, filter) in &mut self.contestants {
+            filter.prepare(call, keys);
             for turn in keys.chunks(per_turn) {
                 let mut handle = |keys: &[K]| filter.handle(call, keys);
                 self.timer.mixed_turn(format!("{name}/{contestant}"), turn, expected_true, &mut handle);
@@ -254,6 +296,18 @@ pub fn mixed(comparison: &str, expected_keys: u64) -> Results {
         race.insert_whole_periods(stream);
     }
     race.timer.results(comparison)
+}
+
+/// Two of those streams with Tollgate's default clock, while the peers read `Instant` as before.
+pub fn with_default_clock() -> Results {
+    let mut race = Race::<u64>::new(MILLION);
+    race.contestants[0].1 = Box::new(DefaultClock::new(3 * race.per_period + 1));
+    race.fill_periods(PERIODS_TO_FILL, race.per_period);
+    race.insert_whole_periods(MIXES[0]);
+    let (recent, mut random) = (race.mix.recent(), Random(1));
+    let keys = keys_of((0..short_turns() * KEYS_PER_TURN).map(|_| random.within(&recent)));
+    race.measure("recent", Call::Contains, &keys, KEYS_PER_TURN, 100);
+    race.timer.results("default_clock")
 }
 
 /// The streams of [`calls`] and [`mixed`] in filters for 30 million keys. Whole periods would take

@@ -23,6 +23,7 @@ fn main() {
             ("filter_strings", || filter::calls::<String>("strings", 1_000_000)),
             ("filter_mixed/small", || filter::mixed("small", 10_000)),
             ("filter_mixed/million", || filter::mixed("million", 1_000_000)),
+            ("filter_default_clock", filter::with_default_clock),
             ("filter_zipf", filter::zipf),
             ("filter_probabilistic", filter::beside_probabilistic),
             ("filter_memory", filter::memory),

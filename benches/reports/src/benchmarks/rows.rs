@@ -93,15 +93,16 @@ const SENSOR_TIME: Source = Jmh("RateRecord.kafkaSensor", None);
 /// the targets of the limiter's calls.
 #[rustfmt::skip]
 pub const ON_PAGE: &[Row] = &[
+    Row::new("Engine in Java: track a known producer ID", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")).in_readme("a million IDs"),
+
     Row::new("Filter: look up a key", simple("million/present/tollgate"), RING, simple("million/present/fastbloom")).at_most(0.8).in_readme("a million keys"),
     Row::new("Filter: look up a recent key", simple("million/recent/tollgate"), RING, simple("million/recent/fastbloom")).at_most(1.1),
+    Row::new("Filter, default clock: look up a recent key", simple("default_clock/recent/tollgate"), RING, simple("default_clock/recent/fastbloom")),
     Row::new("Filter: look up 256 keys at once", simple("million/present_many/tollgate"), RING, simple("million/present_many/fastbloom")).at_most(0.5),
     Row::new("Filter: insert a key again", simple("million/known/tollgate"), RING, simple("million/known/fastbloom")),
     Row::new("Filter: insert, 50 % repeats", simple("million/repeats_50/tollgate"), RING, simple("million/repeats_50/fastbloom")),
+    Row::new("Filter, default clock: insert, 50 % repeats", simple("default_clock/repeats_50/tollgate"), RING, simple("default_clock/repeats_50/fastbloom")),
     Row::new("Filter for 10,000 keys: insert, 50 % repeats", simple("small/repeats_50/tollgate"), RING, simple("small/repeats_50/fastbloom")).at_most(1.0),
-    Row::new("Filter for 30 million keys: insert, 50 % repeats", simple("large/repeats_50/tollgate"), RING, simple("large/repeats_50/fastbloom")),
-    Row::new("Filter: insert 256 keys at once, 50 % repeats", simple("million/repeats_50_many/tollgate"), RING, simple("million/repeats_50_many/fastbloom")),
-    Row::new("Filter: insert 256 keys at once, 90 % repeats", simple("million/repeats_90_many/tollgate"), RING, simple("million/repeats_90_many/fastbloom")),
     Row::new("Filter: insert UUID strings, Zipf", simple("strings/zipf/tollgate"), RING, simple("strings/zipf/fastbloom")),
     Row::new("Filter: insert a new key", simple("million/new/tollgate"), SBBF_RING, simple("million/new/sbbf")),
     Row::new("Filter: insert a new key, on two threads", BothThreads("simple", "filter_new/tollgate_two"), RING, BothThreads("simple", "filter_new/peer_two")).at_most(1.0).in_readme("750,000 keys"),
@@ -122,8 +123,8 @@ pub const ON_PAGE: &[Row] = &[
     Row::new("Engine: track a known key", track("known_250000/single"), FASTBLOOM, track("known_250000/fastbloom")).at_most(1.2),
     Row::new("Engine: track 256 known keys at once", track("known_250000/many"), FASTBLOOM, track("known_250000/fastbloom")).at_most(0.45),
     Row::new("Engine: replace a key, beside 100 idle threads", library("login_beside_sleepers/single"), REPLACE, library("login_beside_sleepers/papaya")),
-    Row::new("Engine: a broker's new key, beside 30 idle threads", library("broker/30/new"), "no other threads", library("broker/0/new")),
-    Row::new("Engine: a broker's new key, beside 200 idle threads", library("broker/200/new"), "no other threads", library("broker/0/new")),
+    Row::new("Engine: a broker's new key, beside 30 idle threads", library("broker/30/new"), "no other threads", library("broker/0/new")).at_most(1.1),
+    Row::new("Engine: a broker's new key, beside 200 idle threads", library("broker/200/new"), "no other threads", library("broker/0/new")).at_most(1.1),
     Row::new("Rate: record an event", rate("windowed_record/sliding"), SENSOR, SENSOR_TIME).at_most(0.2),
 ];
 
@@ -186,8 +187,11 @@ pub const OTHERS: &[Row] = &[
     Row::new("LayeredBloomFilter, 50 % repeats, 10^6 keys", simple("million/repeats_50/tollgate"), SBBF_RING, simple("million/repeats_50/sbbf")),
     Row::new("LayeredBloomFilter, 90 % repeats, 10^6 keys", simple("million/repeats_90/tollgate"), RING, simple("million/repeats_90/fastbloom")),
     Row::new("LayeredBloomFilter, 90 % repeats, 10^6 keys", simple("million/repeats_90/tollgate"), SBBF_RING, simple("million/repeats_90/sbbf")),
+    Row::new("LayeredBloomFilter, 50 % repeats, many, 10^6 keys", simple("million/repeats_50_many/tollgate"), RING, simple("million/repeats_50_many/fastbloom")),
     Row::new("LayeredBloomFilter, 50 % repeats, many, 10^6 keys", simple("million/repeats_50_many/tollgate"), SBBF_RING, simple("million/repeats_50_many/sbbf")),
+    Row::new("LayeredBloomFilter, 90 % repeats, many, 10^6 keys", simple("million/repeats_90_many/tollgate"), RING, simple("million/repeats_90_many/fastbloom")),
     Row::new("LayeredBloomFilter, 90 % repeats, many, 10^6 keys", simple("million/repeats_90_many/tollgate"), SBBF_RING, simple("million/repeats_90_many/sbbf")),
+    Row::new("LayeredBloomFilter, 50 % repeats, 3 x 10^7 keys", simple("large/repeats_50/tollgate"), RING, simple("large/repeats_50/fastbloom")),
     Row::new("LayeredBloomFilter, 90 % repeats, 3 x 10^7 keys", simple("large/repeats_90/tollgate"), RING, simple("large/repeats_90/fastbloom")),
     Row::new("LayeredBloomFilter, 50 % repeats, many, 3 x 10^7 keys", simple("large/repeats_50_many/tollgate"), RING, simple("large/repeats_50_many/fastbloom")),
     Row::new("LayeredBloomFilter, 90 % repeats, many, 3 x 10^7 keys", simple("large/repeats_90_many/tollgate"), RING, simple("large/repeats_90_many/fastbloom")),
@@ -248,7 +252,6 @@ pub const OTHERS: &[Row] = &[
     Row::new("known, two threads over one, 4 x 1,000", two_over_one("known_1000/shared", "known_1000/alone"), FASTBLOOM, two_over_one("known_1000/fastbloom_shared", "known_1000/fastbloom_alone")).in_unit("x").at_most(1.05),
 
     Row::new("known from Java, many", from_java("KnownNewest.tollgateMany"), "ConcurrentHashMap's key set", from_java("KnownNewest.concurrentHashMap")).at_most(0.5),
-    Row::new("known from Java, single", from_java("KnownNewest.tollgateTrack"), "commons-collections", from_java("KnownNewest.commonsLayered")),
     Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "Caffeine", Jmh("KnownNewest.caffeine", Some(1_000))).at_most(1.1),
     Row::new("known from Java, single, 4 x 1,000", Jmh("KnownNewest.tollgateTrack", Some(1_000)), "ConcurrentHashMap's key set", Jmh("KnownNewest.concurrentHashMap", Some(1_000))),
 
@@ -260,6 +263,7 @@ pub const OTHERS: &[Row] = &[
     Row::new("new, single", track("new/single"), INSERT, track("new/fastbloom")).at_most(4.0),
     Row::new("new, many, while 100 threads sleep", track("new_beside_sleepers/many"), "no other threads", track("new/many")).at_most(1.5),
     Row::new("new, single, while 100 threads sleep", track("new_beside_sleepers/single"), "no other threads", track("new/single")).at_most(1.5),
+    Row::new("a broker's new key, two threads on one user", library("broker/one_user/two"), "one thread", library("broker/one_user/one")),
     Row::new("a broker's known key, beside 200 idle threads", library("broker/200/known"), "no other threads", library("broker/0/known")),
     Row::new("a broker's refused key, beside 200 idle threads", library("broker/200/refused"), "no other threads", library("broker/0/refused")),
     Row::new("a logout and a login", library("login/single"), REPLACE, library("login/papaya")),
