@@ -54,6 +54,18 @@ class RulesIT {
     }
 
     @Test
+    void the_rule_tests_of_targets_pass_with_a_sites_label() throws Exception {
+        String tests = Files.readString(Exporter.EXAMPLES.resolve("tollgate.rules.targets.test.yml"))
+                .replace("- tollgate.rules.yml", "- " + rulesWithLabel());
+        Promtool.run(
+                temp,
+                null,
+                "test",
+                "rules",
+                Files.writeString(temp.resolve("test.yml"), tests).toString());
+    }
+
+    @Test
     @Release
     void the_main_rule_tests_pass_alone() throws Exception {
         Promtool.run(temp, null, "test", "rules", example("tollgate.rules.test.yml"));
@@ -66,11 +78,12 @@ class RulesIT {
     }
 
     /**
-     * Adds the crowd to each test of the file, and renames the job kafka. The expectations stay.
+     * Adds the crowd to each test of the file, renames the job kafka, and puts a site's label on the
+     * rules. The expectations stay.
      */
     private void runInCrowd(String file, int lastScrape) throws Exception {
         String[] parts = Files.readString(Exporter.EXAMPLES.resolve(file))
-                .replace("- tollgate.rules.yml", "- " + example("tollgate.rules.yml"))
+                .replace("- tollgate.rules.yml", "- " + rulesWithLabel())
                 .replaceAll("(job=\"|job: )kafka", "$1" + Crowd.JOB)
                 .split(INPUT);
         StringBuilder crowded = new StringBuilder(parts[0]);
@@ -88,6 +101,17 @@ class RulesIT {
         }
         Path test = Files.writeString(temp.resolve(file), crowded);
         Promtool.run(temp, null, "test", "rules", test.toString());
+    }
+
+    /**
+     * Writes the rules with a label on each recorded series, as a label on their group would put it.
+     * An empty value takes the label off the alerts again, because the tests name all their labels.
+     */
+    private Path rulesWithLabel() throws Exception {
+        String rules = Files.readString(Exporter.EXAMPLES.resolve("tollgate.rules.yml"))
+                .replace("labels: { severity", "labels: { team: '', severity")
+                .replaceAll("(?m)^( *)- record: .*\n", "$0$1  labels: { team: streaming }\n");
+        return Files.writeString(temp.resolve("labelled.rules.yml"), rules);
     }
 
     /** Static targets stand in for Kubernetes, with the labels that its discovery gives them. */
