@@ -58,3 +58,35 @@ tests:
       - expr: 'sum(count_over_time(ALERTS{alertname="TollgateRefusesNewProducers"}[19m30s]))'
         eval_time: 20m
         exp_samples: [{ labels: '{}', value: 20 }]
+
+  - name: a page for a full heap lasts until the broker has loaded its logs
+    interval: 1m
+    input_series:
+      # It runs out of memory while it loads, at each start. Once it is down for half an hour.
+      - { series: 'up{job="other", instance="loops"}', values: '1x9 0 1 1 0 1 1 0x29 1x43' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="other", instance="loops"}', values: '2000000x9 stale 0 0 stale 0 0 stale _x29 0x43' }
+      - { series: 'jvm_memory_max_bytes{job="other", instance="loops", area="heap"}', values: '1e9x9 stale 1e9 1e9 stale 1e9 1e9 stale _x29 1e9x43' }
+      - { series: 'process_start_time_seconds{job="other", instance="loops"}', values: '0x9 stale 660 660 stale 840 840 stale _x29 2760x43' }
+      # It starts with few entries, and is restarted once more.
+      - { series: 'up{job="other", instance="cured"}', values: '1x9 0 1x11 0 1x69' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="other", instance="cured"}', values: '2000000x9 stale 0 0 9000x9 stale 0x19 9000x49' }
+      - { series: 'jvm_memory_max_bytes{job="other", instance="cured", area="heap"}', values: '1e9x9 stale 1e9 1e9 1e9x9 stale 1e9x19 1e9x49' }
+      - { series: 'process_start_time_seconds{job="other", instance="cured"}', values: '0x9 stale 660x11 stale 1440x69' }
+      # All its entries have expired.
+      - { series: 'up{job="other", instance="empty"}', values: '1x9 0 1x79' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="other", instance="empty"}', values: '2000000x9 stale 0x79' }
+      - { series: 'jvm_memory_max_bytes{job="other", instance="empty", area="heap"}', values: '1e9x9 stale 1e9x79' }
+      - { series: 'process_start_time_seconds{job="other", instance="empty"}', values: '0x9 stale 660x79' }
+      # Its heap was never full.
+      - { series: 'up{job="other", instance="healthy"}', values: '1x9 0 1x79' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="other", instance="healthy"}', values: '9000x9 stale 0x79' }
+      - { series: 'jvm_memory_max_bytes{job="other", instance="healthy", area="heap"}', values: '1e9x9 stale 1e9x79' }
+      - { series: 'process_start_time_seconds{job="other", instance="healthy"}', values: '0x9 stale 660x79' }
+    promql_expr_test:
+      # The minutes with a page, from the first death on.
+      - expr: 'count_over_time((group by (instance) (ALERTS{severity="critical", alertstate="firing"}))[75m30s:1m])'
+        eval_time: 85m
+        exp_samples:
+          - { labels: '{instance="loops"}', value: 76 }
+          - { labels: '{instance="cured"}', value: 3 }
+          - { labels: '{instance="empty"}', value: 62 }

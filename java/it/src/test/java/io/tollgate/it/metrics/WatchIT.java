@@ -250,7 +250,7 @@ class WatchIT {
                             .get("user")
                             .asText());
             Map<String, String> states = prometheus.states();
-            assertEquals(20, states.size(), states.toString());
+            assertEquals(21, states.size(), states.toString());
             // alice and eve have used up their quotas, and alice is throttled. Nothing else is
             // wrong.
             assertEquals("pending", states.remove("TollgateUserThrottled"));
