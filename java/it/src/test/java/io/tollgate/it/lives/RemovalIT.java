@@ -108,6 +108,7 @@ class RemovalIT {
     private void removeAgentAndCrash() throws Exception {
         broker.stop();
         builder.agent(null);
+        Files.deleteIfExists(broker.data().resolve(TOPIC + "-0/tollgate.idle"));
         start();
         broker.kill();
     }

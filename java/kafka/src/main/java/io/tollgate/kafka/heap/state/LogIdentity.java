@@ -15,12 +15,15 @@ import java.util.zip.CRC32C;
 /**
  * The topic ID and the latest leader epoch of a log. The agent saves them in an {@link IdleFile},
  * together with offsets of that log. After a restart, they tell whether those offsets still hold
- * the same records, or were truncated and written again. That works even if the broker has run
- * without the agent in between.
+ * the same records, or were truncated and written again.
  *
  * <p>This is Kafka's own rule for replicas that diverge: records that replace truncated ones have a
  * higher leader epoch. Both values come from Kafka's files, because the agent needs them before
  * Kafka has opened the log.
+ *
+ * <p>The rule fails on a lone broker of Kafka 3, which keeps its leader epochs over a restart. If
+ * such a broker replaces records while it runs without the agent, the file makes their producers
+ * look idle. So the manual tells operators when to delete the file.
  *
  * @param topicChecksum the CRC-32C of the file that has the topic's ID; 0 if there is no such file
  * @param leaderEpoch the highest in the log's epoch checkpoint; -1 if that is empty
