@@ -187,7 +187,8 @@ pub unsafe extern "C" fn tollgate_track(
 /// that brought many new IDs recently has to leave as many for the others. One source alone can
 /// have what the quota allows at once, and all sources together twice that. The rate is the same.
 /// With a windowed limiter, sources are counted but not held back. Under a key limit, a source that
-/// is not alone leaves up to a tenth of the limit to the others.
+/// is not alone leaves up to a tenth of the limit to the others. Racing calls of one source may
+/// each pass its share by one ID.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_track_from(
     engine: *const tollgate_engine,

@@ -175,7 +175,7 @@ public final class Tollgate extends NativeObject {
      * left. One source can bring at once what the quota allows at once; all sources together can
      * bring twice that. The rate is the same. With {@link Limiter#WINDOWED} sources are counted but
      * not held back. Under a key limit, a source that is not alone leaves up to a tenth of the
-     * limit to the others.
+     * limit to the others. Racing calls of one source may each pass its share by one ID.
      *
      * @return a packed {@link Decision}
      */
