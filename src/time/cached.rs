@@ -8,6 +8,10 @@
 //! Each answer is a reading of the system, so the time never goes back and is never ahead. A thread
 //! asks the system again if the counter has jumped or stood still, or is another processor's. So the
 //! time does not lag either. The child of a `fork()` may go on with its parent's reading.
+//!
+//! One fault would go unnoticed, for less than a millisecond of ticks: a counter that loses nearly
+//! all of a pause between two calls, but not all of it. Processors that promise an invariant
+//! counter do not do that, and no other processor's counter is used.
 
 use super::source::whole_ms;
 use super::ticks::{Counter, Ticks};
