@@ -10,8 +10,8 @@ pub(crate) use std::sync::{Arc, OnceLock};
 /// The two counts that an `Arc` allocates beside its value.
 pub(crate) const ARC_BYTES: u64 = 2 * size_of::<usize>() as u64;
 
-/// A flag for a `static`, which one thread of the process gets to set. No model checker replaces it,
-/// because their atomics cannot be static.
+/// A flag for a `static`, which one thread of the process gets to set. No model checker replaces
+/// it, because their atomics cannot be static.
 pub(crate) struct ProcessFlag(std::sync::atomic::AtomicBool);
 
 impl ProcessFlag {

@@ -93,8 +93,8 @@ impl<K: Key> Contestant<K> for LayeredBloomFilter {
     }
 }
 
-/// A filter with its default clock. No benchmark can move that clock on, so a filter with a replaced
-/// clock lives through the periods, and each stream runs on a restored copy of it.
+/// A filter with its default clock. No benchmark can move that clock on, so a filter with a
+/// replaced clock lives through the periods, and each stream runs on a restored copy of it.
 struct DefaultClock {
     expected_keys: u64,
     original: LayeredBloomFilter,

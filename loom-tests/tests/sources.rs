@@ -10,7 +10,8 @@ use tollgate_loom_tests::{config, explore, quota, race};
 struct Model(Engine, PrincipalId);
 
 impl Model {
-    /// Each of `sources` has brought one key. The exact set holds two, and the third goes to a layer.
+    /// Each of `sources` has brought one key. The exact set holds two keys, and the third goes to a
+    /// layer.
     fn new(tokens: u32, sources: &[u64]) -> Arc<Self> {
         let engine = Engine::new(config(1).default_quota(quota(tokens)).build().unwrap());
         let id = engine.intern("alice", 0);

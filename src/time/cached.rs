@@ -6,8 +6,8 @@
 //! ticks, and no calibration.
 //!
 //! Each answer is a reading of the system, so the time never goes back and is never ahead. A thread
-//! asks the system again if the counter has jumped or stood still, or is another processor's. So the
-//! time does not lag either. The child of a `fork()` may go on with its parent's reading.
+//! asks the system again if the counter has jumped or stood still, or is another processor's. So
+//! the time does not lag either. The child of a `fork()` may go on with its parent's reading.
 //!
 //! One fault would go unnoticed, for less than a millisecond of ticks: a counter that loses nearly
 //! all of a pause between two calls, but not all of it. Processors that promise an invariant

@@ -1,4 +1,5 @@
-/* The function from which Rust's standard library takes random bytes. Windows 10 has it, and Wine 8 does not. */
+/* The function from which Rust's standard library takes random bytes. Windows 10 has it, and
+ * Wine 8 does not. */
 #include <windows.h>
 
 #include <ntsecapi.h>

@@ -23,7 +23,10 @@ final class NativeHandles {
 
     private static final int FIRST_SLOTS = 16;
 
-    /** Changed under the class's lock. Volatile, so that a reader sees what a larger array holds. */
+    /**
+     * The table, by slot. It changes only under the class's lock. The field is volatile, so that a
+     * reader of a grown table also sees the entries that were copied into it.
+     */
     private static volatile Entry[] entries = new Entry[FIRST_SLOTS];
 
     /** The slots that are in use. Guarded by the class's lock. */

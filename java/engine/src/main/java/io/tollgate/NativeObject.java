@@ -49,7 +49,10 @@ abstract class NativeObject implements AutoCloseable {
         closed = true;
     }
 
-    /** Passes the address to the library's own close. Does nothing for a copy, which owns nothing. */
+    /**
+     * Calls the native method {@code close} with this object's address. Does nothing for a copy,
+     * because that must not close the original.
+     */
     final void closeNative(LongConsumer close) {
         long handle = NativeHandles.find(slot, this);
         try {

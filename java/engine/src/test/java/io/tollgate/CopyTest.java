@@ -106,7 +106,10 @@ class CopyTest {
         }
     }
 
-    /** A library could copy a field of any other type, if the JVM has opened that type's package. */
+    /**
+     * A field of any other type could hold an address. A library can copy such a field if the JVM
+     * has opened that type's package.
+     */
     @Test
     void no_field_can_hold_an_address() {
         for (Supplier<NativeObject> create : ORIGINALS) {

@@ -53,8 +53,9 @@ public class CommonsKnown {
     }
 
     /**
-     * Asks layer by layer, the newest first, which is the fastest way. The filter's {@code contains}
-     * gives the same answer, but asks the oldest first, and creates a full-size filter for each call.
+     * Asks layer by layer, the newest first, which is the fastest way. The filter's {@code
+     * contains} gives the same answer, but asks the oldest first, and creates a full-size filter
+     * for each call.
      */
     boolean contains(long id) {
         IndexExtractor indices = hasher(id).indices(shape);

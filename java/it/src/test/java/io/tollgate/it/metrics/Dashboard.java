@@ -24,7 +24,10 @@ final class Dashboard {
 
     private Dashboard() {}
 
-    /** @return its file, and those of the releases in tests/compat, which today's rules must serve, too */
+    /**
+     * Returns the dashboard's file, and the released dashboards in tests/compat. Today's rules must
+     * serve all of them.
+     */
     static List<Path> withReleases() throws IOException {
         try (Stream<Path> releases = Files.list(BuildTree.repository().resolve("tests/compat"))) {
             Stream<Path> released =

@@ -78,8 +78,8 @@ class RulesIT {
     }
 
     /**
-     * Adds the crowd to each test of the file, renames the job kafka, and puts a site's label on the
-     * rules. The expectations stay.
+     * Adds the crowd to each test of the file, renames the job kafka, and puts a site's label on
+     * the rules. The expectations stay.
      */
     private void runInCrowd(String file, int lastScrape) throws Exception {
         String[] parts = Files.readString(Exporter.EXAMPLES.resolve(file))
@@ -104,8 +104,9 @@ class RulesIT {
     }
 
     /**
-     * Writes the rules with a label on each recorded series, as a label on their group would put it.
-     * An empty value takes the label off the alerts again, because the tests name all their labels.
+     * Writes the rules with a label on each recorded series, as a label on their group would put
+     * it. An empty value takes the label off the alerts again, because the tests name all their
+     * labels.
      */
     private Path rulesWithLabel() throws Exception {
         String rules = Files.readString(Exporter.EXAMPLES.resolve("tollgate.rules.yml"))
