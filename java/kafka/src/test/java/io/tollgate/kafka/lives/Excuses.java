@@ -13,6 +13,11 @@ final class Excuses {
     private static final double ODDS_FACTOR = 2;
     /** Standard deviations on top of that, so that no run fails by chance. */
     private static final double DEVIATIONS = 3;
+    /**
+     * Lives on top of that, because deviations understate how far a small count can stray. Without
+     * this, 2 % of runs at the usual rates would exceed a limit at some length, and with it 0.1 %.
+     */
+    private static final int MARGIN_OF_FRESH_LIVES = 1;
 
     /**
      * The lives of CI have fixed seeds, so they may exceed the usual rate only by this number.
@@ -64,6 +69,6 @@ final class Excuses {
         double odds = ODDS_FACTOR * excuse.usualPercent / (100 - excuse.usualPercent);
         double rate = odds / (1 + odds);
         double deviation = Math.sqrt(lives * rate * (1 - rate));
-        return Math.min(lives, (long) Math.ceil(lives * rate + DEVIATIONS * deviation));
+        return Math.min(lives, (long) Math.ceil(lives * rate + DEVIATIONS * deviation) + MARGIN_OF_FRESH_LIVES);
     }
 }
