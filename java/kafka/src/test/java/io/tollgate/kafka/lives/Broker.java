@@ -48,6 +48,8 @@ final class Broker {
     private boolean wasClean = true;
     /** Whether the last stop was one after which a removal forgets nobody. */
     private boolean wasSafeToRemove = true;
+    /** The partition whose latest snapshot was damaged after the last stop, or null. */
+    private Partition withDamagedSnapshot;
 
     /** Of the agent's latest run. */
     private Harm harm;
@@ -96,6 +98,11 @@ final class Broker {
 
     boolean wasSafeToRemove() {
         return wasSafeToRemove;
+    }
+
+    /** Notes that Kafka cannot load the snapshot that it wrote for this partition at the stop. */
+    void snapshotIsDamaged(Partition partition) {
+        withDamagedSnapshot = partition;
     }
 
     /** The JVM starts with the agent. */
@@ -388,6 +395,7 @@ final class Broker {
         twins.saw("unpacked", agent == null ? 0 : agent.unpacks());
         wasClean = isClean;
         wasSafeToRemove = false;
+        withDamagedSnapshot = null;
         agent = null;
         for (Partition one : partitions) {
             one.guarded = null;
@@ -434,7 +442,9 @@ final class Broker {
             harm.read(lines);
             losses.find(agent, lines, harm);
         } else if (!wasSafeToRemove) {
-            losses.findWithoutAgent();
+            partitions.forEach(one -> losses.findWithoutAgent(one, Excuse.START_WITHOUT_AGENT));
+        } else if (withDamagedSnapshot != null) {
+            losses.findWithoutAgent(withDamagedSnapshot, Excuse.DAMAGE_AFTER_SAFE_STOP);
         }
         for (Partition one : partitions) {
             one.histories.endStep(one.stock.openTransactions());

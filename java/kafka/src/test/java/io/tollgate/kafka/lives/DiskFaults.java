@@ -57,6 +57,7 @@ final class DiskFaults {
         Long latest = Partition.snapshots(partition.stockFolder).pollLast();
         if (latest != null && dice.chance(25)) {
             broker.tell("damaged snapshot", partition.name + " " + latest);
+            broker.snapshotIsDamaged(partition);
             for (Path folder : List.of(partition.guardedFolder, partition.stockFolder)) {
                 Files.write(Partition.snapshot(folder, latest), new byte[] {1}, StandardOpenOption.APPEND);
             }

@@ -42,6 +42,8 @@ enum Excuse {
     // Lost files:
     /** Kafka alone loads only its own part of a split snapshot. */
     START_WITHOUT_AGENT(26),
+    /** The same after a safe stop, because Kafka falls back from a damaged snapshot to an older. */
+    DAMAGE_AFTER_SAFE_STOP(1),
     /** The life has changed or deleted this file. */
     DAMAGED_FILE(14),
     /** A read of this file has failed in this step. */

@@ -41,14 +41,12 @@ final class Losses {
     }
 
     /** Kafka alone loads only its own part of a split snapshot. */
-    void findWithoutAgent() {
-        for (Partition partition : partitions) {
-            for (SnapshotCopy loaded : twins.guardedDisk.loaded) {
-                if (loaded.path().startsWith(partition.guardedFolder)) {
-                    for (Set<Long> ids : leftOut(partition, Partition.offsetOf(loaded.path()))) {
-                        twins.excuses.use(Excuse.START_WITHOUT_AGENT);
-                        partition.lostFile(ids);
-                    }
+    void findWithoutAgent(Partition partition, Excuse excuse) {
+        for (SnapshotCopy loaded : twins.guardedDisk.loaded) {
+            if (loaded.path().startsWith(partition.guardedFolder)) {
+                for (Set<Long> ids : leftOut(partition, Partition.offsetOf(loaded.path()))) {
+                    twins.excuses.use(excuse);
+                    partition.lostFile(ids);
                 }
             }
         }
