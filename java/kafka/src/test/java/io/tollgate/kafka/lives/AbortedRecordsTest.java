@@ -1,5 +1,6 @@
 package io.tollgate.kafka.lives;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.lives.RawBatch.Kind;
@@ -65,6 +66,33 @@ class AbortedRecordsTest {
         start();
         broker.truncate(orders, 1, null);
         assertTrue(orders.guarded.status().contains("stable 0,"), orders.guarded.status());
+    }
+
+    /** With KRaft, a dynamic config applies only after the logs have loaded. */
+    @Test
+    void the_same_holds_if_a_start_has_a_longer_expiration_than_the_one_that_emptied_the_file() throws Exception {
+        Partition orders = broker.partitions.get(0);
+        start();
+        // These take all places in Kafka's snapshot, and will have expired at the next start.
+        for (long id = 1; id <= 20; id++) {
+            broker.replicate(orders, List.of(batch(Kind.TRANSACTIONAL, id, 23), batch(Kind.ABORT, id, 23)), null);
+        }
+        broker.replicate(orders, orders.clients.flood(100, 0), null);
+        broker.tick();
+        broker.step(orders, Log::roll, null);
+        broker.step(orders, Log::runBackground, null);
+
+        broker.setExpiration((int) HOUR_MS);
+        broker.setClock(broker.nowMs() + 2 * HOUR_MS);
+        broker.step(orders, Log::expire, null);
+        broker.cleanFiles(null);
+        broker.stop(null);
+
+        broker.setExpiration(Log.DAY_MS);
+        start();
+        assertEquals(0, orders.guarded.producerIdCount(), "the entries are back");
+        broker.truncate(orders, 1, null);
+        assertEquals(0, orders.guarded.lastStableOffset());
     }
 
     private RawBatch batch(Kind kind, long producerId, int hoursAgo) {

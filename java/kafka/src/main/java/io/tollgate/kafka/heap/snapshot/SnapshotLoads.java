@@ -158,9 +158,13 @@ public final class SnapshotLoads {
                     new Chains(directory).read(snapshot, load);
                 } catch (UnusableFileException e) {
                     load.discard();
-                    log.state().producers().noteMissing(snapshot.newestPackedMs(nowMs));
                     reportLoss(log, snapshot, e.file().toString(), e.getMessage());
                 }
+            }
+            // The file is lost, or was emptied while the expiration was shorter. A stock broker
+            // has loaded entries in both cases, so the log must not count as empty.
+            if (log.state().producers().size() == 0) {
+                log.state().producers().noteMissing(snapshot.newestPackedMs(nowMs));
             }
         }
 
