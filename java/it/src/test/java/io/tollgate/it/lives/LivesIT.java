@@ -59,6 +59,8 @@ class LivesIT {
             "transactional wave of a leak",
             "truncation without the agent",
             "stalled high watermark",
+            "stalled high watermark without packing",
+            "overlapping ended transactions",
             "replay above a stalled high watermark",
             "removal",
             "safe removal",

@@ -139,6 +139,26 @@ final class Clients {
         return batches;
     }
 
+    /**
+     * Returns one ended transaction from each of {@code count} new producers. Up to {@code maxOpen}
+     * are open at once, and they end in any order. Each batch takes one offset.
+     */
+    List<RawBatch> transactions(int count, int maxOpen) {
+        List<RawBatch> batches = new ArrayList<>();
+        List<Producer> open = new ArrayList<>();
+        for (int left = count; left > 0 || !open.isEmpty(); ) {
+            if (left > 0 && open.size() < maxOpen) {
+                Producer producer = new Producer(nextId++, true);
+                open.add(producer);
+                batches.add(data(producer, 1, nowMs.getAsLong()));
+                left--;
+            } else {
+                batches.add(marker(open.remove(random.nextInt(open.size())), nowMs.getAsLong()));
+            }
+        }
+        return batches;
+    }
+
     /** The coordinator ends all transactions. */
     List<RawBatch> timeout() {
         List<Producer> all = new ArrayList<>(producers);

@@ -15,6 +15,10 @@ enum Excuse {
     /** A producer came back after one of those, so a twin knows fewer of its batches. */
     SHORTER_HISTORY(31),
 
+    // Offsets that differ:
+    /** The last stable offset is lower, because the high watermark is among merged transactions. */
+    MERGED_TRANSACTIONS(12),
+
     // Steps that change or are left out:
     /** The twins may answer this producer differently, so both fetch its batch. */
     FETCHED_REQUEST(25),

@@ -189,8 +189,9 @@ final class Life {
     private void stallHighWatermark() throws Exception {
         Partition partition = logs.anyPartition();
         if (partition.clients.haveTransactions) {
-            broker.change(settings.usual());
-            new StalledHighWatermark(broker, logs, partition, dice).run();
+            boolean mayMerge = dice.chance(70);
+            broker.change(mayMerge ? settings.usual() : settings.withoutPacking());
+            new StalledHighWatermark(twins, broker, logs, partition, dice).run(mayMerge);
         }
     }
 

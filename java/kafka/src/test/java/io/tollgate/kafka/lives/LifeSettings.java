@@ -64,6 +64,13 @@ final class LifeSettings {
         return settings;
     }
 
+    /** Returns the usual config, but with a mode that does not pack. */
+    Map<String, String> withoutPacking() {
+        Map<String, String> settings = usual();
+        settings.put(PREFIX + "mode", dice.chance(50) ? "observe" : "off");
+        return settings;
+    }
+
     /** Returns the usual config, at times with one other or invalid value. */
     Map<String, String> draw() {
         Map<String, String> settings = usual();
