@@ -131,6 +131,17 @@ class GuardDelayTest extends ProduceRig {
         assertEquals(0, total("RefusedForQuota"), "it had its token");
     }
 
+    /** If it passed now, Kafka would get it a second time with its token. */
+    @Test
+    void a_delayed_request_stays_delayed_if_the_charge_for_its_heap_fails() throws Exception {
+        guardWithDelay(5_000, new SteppedJvm());
+        // Kafka never gives null here. The charge is the first step that reads the name.
+        broker.software = null;
+        assertFalse(passes(request(batch(0, 2, 0))));
+        assertEquals(1, total("DelayedNow"));
+        assertEquals(1, total("Faults"));
+    }
+
     @Test
     void delayed_requests_pass_after_closing() throws Exception {
         // The clock stands still, so no token comes.

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.lang.reflect.Field;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -47,5 +48,27 @@ class ProducerIdQuotaTest extends QuotaRig {
         String afterFirstTry = clients.howMany("alice", nowMs);
         assertTrue(quota.charge("alice", client(1), 7, nowMs) > 0);
         assertEquals(afterFirstTry, clients.howMany("alice", nowMs));
+    }
+
+    /**
+     * Closes only the native engine. Its hot calls then answer as they do after an internal error.
+     */
+    private void breakEngine() throws ReflectiveOperationException {
+        engine.close();
+        Field closed = engine.getClass().getSuperclass().getDeclaredField("closed");
+        closed.setAccessible(true);
+        closed.set(engine, false);
+    }
+
+    @Test
+    void a_fault_of_the_engine_is_counted_and_lets_the_producer_pass() throws Exception {
+        assertTrue(quota.charge("alice", client(1), 7, nowMs) > 0);
+        assertEquals(0, context.faults().count());
+
+        breakEngine();
+        assertTrue(quota.isKnown("alice", 7, nowMs));
+        assertEquals(1, context.faults().count());
+        assertEquals(0, quota.charge("alice", client(1), 7, nowMs));
+        assertEquals(2, context.faults().count());
     }
 }
