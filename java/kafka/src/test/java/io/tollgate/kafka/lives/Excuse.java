@@ -17,7 +17,7 @@ enum Excuse {
 
     // Offsets that differ:
     /** The last stable offset is lower, because the high watermark is among merged transactions. */
-    MERGED_TRANSACTIONS(12),
+    MERGED_TRANSACTIONS(10),
 
     // Steps that change or are left out:
     /** The twins may answer this producer differently, so both fetch its batch. */
@@ -42,6 +42,8 @@ enum Excuse {
     CLEANER_BUFFER(1),
     /** A marker has left an entry only its time, which passes without a tick. */
     IDLE_BY_WALL_CLOCK(1),
+    /** A start has replayed a batch whose time has expired, and removed that entry at once. */
+    EXPIRED_IN_REPLAY(1),
 
     // Lost files:
     /** Kafka alone loads only its own part of a split snapshot. */

@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
 
 /** Checks that one run of the agent refuses and forgets only where its settings allow that. */
@@ -114,23 +115,36 @@ final class Harm {
         }
     }
 
-    /** @param removed the producers that the heap has cost in one step, by partition */
-    void checkForgetting(Map<String, Set<Long>> removed, boolean isStart, boolean wereActive) {
+    /**
+     * Checks one step's forgetting.
+     *
+     * @param removed the producers that the heap has cost in that step, by partition. At a start,
+     *     the agent also reports the expired entries that it removes
+     * @param hasExpiredBatch tests a partition's name and a producer ID
+     */
+    void checkForgetting(
+            Map<String, Set<Long>> removed,
+            BiPredicate<String, Long> hasExpiredBatch,
+            boolean isStart,
+            boolean wereActive) {
         check(isStart || enforces(), "forgets entries");
         check(hasSaidForgetting, "forgets entries, and its log does not say so");
         if (!wereActive) {
             check(writes.uptimeMs() >= minIdleMs, "takes the time between its runs for idle time");
-            removed.forEach((partition, ids) -> ids.forEach(id -> checkIdle(new Producer(partition, id))));
+            removed.forEach((partition, ids) -> ids.forEach(
+                    id -> checkIdle(new Producer(partition, id), isStart && hasExpiredBatch.test(partition, id))));
         }
     }
 
-    private void checkIdle(Producer producer) {
+    private void checkIdle(Producer producer, boolean mayHaveExpired) {
         Write write = writes.of(producer.partition, producer.id);
         long idleMs = writes.uptimeMs() - write.uptimeMs();
         if (idleMs < minIdleMs && excuses.useIf(write.isTransactional(), Excuse.IDLE_BY_WALL_CLOCK)) {
             idleMs = wallMs.getAsLong() - write.wallMs();
         }
-        check(idleMs >= minIdleMs, "takes " + producer + " for idle after " + idleMs + " ms");
+        check(
+                idleMs >= minIdleMs || excuses.useIf(mayHaveExpired, Excuse.EXPIRED_IN_REPLAY),
+                "takes " + producer + " for idle after " + idleMs + " ms");
     }
 
     private void check(boolean holds, String otherwise) {

@@ -97,6 +97,11 @@ final class Histories {
         return one.forgottenBefore >= 0 || one.oldestMs <= one.expiredUpToMs;
     }
 
+    /** Whether one of its batches has expired by the present clock and expiration. */
+    boolean hasExpiredBatch(long producerId) {
+        return byId.get(producerId).oldestMs <= expiredUpToMs;
+    }
+
     /** One of the two entries may be null. */
     boolean excuses(long producerId, Entry ofStock, Entry ofGuarded) {
         if (ofStock != null && ofGuarded != null) {

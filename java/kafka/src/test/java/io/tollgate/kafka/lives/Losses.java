@@ -65,7 +65,11 @@ final class Losses {
         // First, because a recovery may forget entries before it writes the snapshot that it loads.
         Agent.Removed removed = agent.takeRemoved();
         if (forHeap != 0) {
-            harm.checkForgetting(removed.ids(), twins.guardedDisk.isLoading, wereActive);
+            harm.checkForgetting(
+                    removed.ids(),
+                    (name, id) -> named(name).histories.hasExpiredBatch(id),
+                    twins.guardedDisk.isLoading,
+                    wereActive);
             thresholds.check(removed.maxPackedBytes(), harm.budgetBytes(), wereActive);
             forgottenForHeap(removed.ids(), forHeap);
             twins.excuses.useIf(!lostFiles.isEmpty(), Excuse.LOSS_AFTER_FORGETTING);
