@@ -71,6 +71,22 @@ class AbortedRecordsTest {
     /** With KRaft, a dynamic config applies only after the logs have loaded. */
     @Test
     void the_same_holds_if_a_start_has_a_longer_expiration_than_the_one_that_emptied_the_file() throws Exception {
+        emptyFileByShortExpiration();
+        broker.stop(null);
+        broker.setExpiration(Log.DAY_MS);
+        assertTransactionOpensAgainAfterStart();
+    }
+
+    /** A shutdown may write the latest snapshot again, with the entries that the log has then. */
+    @Test
+    void the_same_holds_if_the_expiration_is_raised_before_the_stop() throws Exception {
+        emptyFileByShortExpiration();
+        broker.setExpiration(Log.DAY_MS);
+        broker.stop(null);
+        assertTransactionOpensAgainAfterStart();
+    }
+
+    private void emptyFileByShortExpiration() throws Exception {
         Partition orders = broker.partitions.get(0);
         start();
         // These take all places in Kafka's snapshot, and will have expired at the next start.
@@ -86,9 +102,10 @@ class AbortedRecordsTest {
         broker.setClock(broker.nowMs() + 2 * HOUR_MS);
         broker.step(orders, Log::expire, null);
         broker.cleanFiles(null);
-        broker.stop(null);
+    }
 
-        broker.setExpiration(Log.DAY_MS);
+    private void assertTransactionOpensAgainAfterStart() throws Exception {
+        Partition orders = broker.partitions.get(0);
         start();
         assertEquals(0, orders.guarded.producerIdCount(), "the entries are back");
         broker.truncate(orders, 1, null);

@@ -259,7 +259,11 @@ public final class Snapshots {
      * entries than it must.
      */
     public void closing(TrackedLog log) {
-        if (!log.isOpen() || !log.folder().mayHaveFiles()) {
+        // A log without entries has nothing to add. It must keep its link, which tells the next
+        // startup whether a stock broker would be empty (ProducerMap.isEmpty).
+        if (!log.isOpen()
+                || !log.folder().mayHaveFiles()
+                || log.state().producers().size() == 0) {
             return;
         }
         log.withLock(() -> {
