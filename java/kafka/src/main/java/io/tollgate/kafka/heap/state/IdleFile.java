@@ -31,7 +31,7 @@ import java.util.zip.CRC32C;
  * synced, because an old, torn or missing file only makes entries look younger.
  *
  * @param identity the log in which the samples' offsets are valid
- * @param forgotWallMs the wall clock's time of the log's latest eviction
+ * @param forgotWallMs the highest time of the wall clock at which the log has evicted
  * @param samples the samples of the log's end offset, from {@link IdleClock#save}
  */
 public record IdleFile(LogIdentity identity, long forgotWallMs, List<OffsetSample> samples) {

@@ -30,7 +30,7 @@ public final class SavedClock {
 
     private final Supplier<List<OffsetSample>> samples;
 
-    /** The wall clock's time of the log's latest eviction, or {@link #NO_FILE}. */
+    /** The highest time of the wall clock at which the log has evicted, or {@link #NO_FILE}. */
     private volatile long forgotWallMs = NO_FILE;
     /** Whether the clock has changed since the latest save. */
     private volatile boolean isDirty;
@@ -68,8 +68,12 @@ public final class SavedClock {
         return saved.samples().stream().map(sample -> sample.upTo(validOffset)).toList();
     }
 
+    /**
+     * Notes an eviction. If the wall clock was set back, the later time stays, because the entries
+     * from before that expire later, too.
+     */
     public void noteForgetting(long wallMs) {
-        forgotWallMs = wallMs;
+        forgotWallMs = Math.max(forgotWallMs, wallMs);
     }
 
     void noteChange() {

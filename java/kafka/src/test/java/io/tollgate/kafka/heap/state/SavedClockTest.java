@@ -186,4 +186,19 @@ class SavedClockTest extends Simulation {
         assertFalse(Files.exists(file));
         assertEquals(List.of(), lines("Tollgate cannot"));
     }
+
+    /** Kafka expires an entry by its timestamp, which stems from before the clock was set back. */
+    @Test
+    void forgetting_after_the_clock_was_set_back_does_not_shorten_the_life_of_the_file() {
+        leak.expirationMs = 24 * HOUR;
+        machine.wallAheadMs -= 10 * HOUR;
+        fill(leak, NEW, BUDGET);
+        pass(20 * MINUTE);
+        assertFalse(leak.has(7 * BUDGET / 2), "nothing was forgotten");
+
+        machine.wallAheadMs += 25 * HOUR;
+        pass(2 * MINUTE);
+        broker.crash();
+        assertEquals(0, broker.jmx("ForgottenEarly"));
+    }
 }
