@@ -36,6 +36,8 @@ enum Excuse {
     OPEN_TRANSACTIONS(11),
     /** The same with those of earlier steps, which a replay opens again. */
     REPLAYED_TRANSACTIONS(2),
+    /** The same with those of a step at the same time, whose round of eviction may go on. */
+    UNFINISHED_ROUND(1),
     /** The unexpired entries exceed their limit only with the first block of each log. */
     FIRST_BLOCK(1),
     /** An agent that cannot read the settings leaves heap for the cleaner's default buffer. */
@@ -66,6 +68,11 @@ enum Excuse {
     ONLY_UNSYNCED_COPY(1),
     /** The same with segments left. It excuses the log message, but no entry. */
     TORN_FILE(1),
+    /**
+     * A crash has cost only one twin an index, so only that one loads this snapshot. It excuses the
+     * count in the log message, but no entry.
+     */
+    INDEX_OF_ONE_TWIN(1),
     /** A recovery has forgotten entries and lost a file, so that file counts for fewer. */
     LOSS_AFTER_FORGETTING(2),
 

@@ -34,6 +34,9 @@ final class Histories {
     private long expiredUpToMs;
     private long highestOffset;
     private long maxOpenInStep;
+    /** The most of any earlier step since the clock or the expiration has changed. */
+    private long maxOpenBefore;
+
     private long begunInLife;
     private boolean replays;
 
@@ -44,6 +47,7 @@ final class Histories {
     /** The clock or the expiration has changed. */
     void setExpiredUpTo(long timeMs) {
         expiredUpToMs = timeMs;
+        maxOpenBefore = 0;
         byId.values().forEach(one -> one.expiredUpToMs = Math.max(one.expiredUpToMs, timeMs));
     }
 
@@ -74,12 +78,18 @@ final class Histories {
 
     /** @param openTransactions those that the stock twin has now */
     void endStep(int openTransactions) {
+        maxOpenBefore = Math.max(maxOpenBefore, maxOpenInStep);
         maxOpenInStep = openTransactions;
         replays = false;
     }
 
     long maxOpenInStep() {
         return maxOpenInStep;
+    }
+
+    /** The most open transactions in this step, or in an earlier one at the same time. */
+    long maxOpenAtThisTime() {
+        return Math.max(maxOpenBefore, maxOpenInStep);
     }
 
     /** A replay takes many earlier appends as one. */

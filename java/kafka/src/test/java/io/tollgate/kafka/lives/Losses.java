@@ -86,6 +86,11 @@ final class Losses {
     private void lostFile(Partition partition, Path file, long offset, long count) throws IOException {
         if (isExcused(partition, file, offset)) {
             List<Set<Long>> leftOut = leftOut(partition, offset);
+            boolean isOfOneTwin = versions(twins.stockDisk.loaded, partition.stockFolder, offset)
+                    .isEmpty();
+            if (twins.excuses.useIf(isOfOneTwin, Excuse.INDEX_OF_ONE_TWIN)) {
+                return;
+            }
             checkCount(
                     leftOut.stream()
                             .mapToLong(ids -> withoutGap(partition, ids))

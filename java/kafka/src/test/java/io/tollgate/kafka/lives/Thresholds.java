@@ -53,8 +53,10 @@ final class Thresholds {
         double minOpen = Math.max(1, missingBytes / OPEN_TRANSACTION_BYTES);
         long open = sum(one -> one.histories.maxOpenInStep());
         long withReplay = sum(one -> one.histories.maxOpenWithReplay());
+        long atThisTime = sum(one -> one.histories.maxOpenAtThisTime());
         return excuses.useIf(open >= minOpen, Excuse.OPEN_TRANSACTIONS)
-                || excuses.useIf(withReplay >= minOpen, Excuse.REPLAYED_TRANSACTIONS);
+                || excuses.useIf(withReplay >= minOpen, Excuse.REPLAYED_TRANSACTIONS)
+                || excuses.useIf(atThisTime >= minOpen, Excuse.UNFINISHED_ROUND);
     }
 
     private long sum(ToLongFunction<Partition> ofEach) {
