@@ -163,7 +163,7 @@ final class Life {
         Partition partition = logs.anyPartition();
         broker.tell("crash in a steady leak", partition.name);
         broker.change(settings.usual());
-        // The leak takes up to 68 minutes, and its entries must not expire meanwhile. Otherwise the
+        // The leak takes up to 70 minutes, and its entries must not expire meanwhile. Otherwise the
         // crash could not bring them back, and the check below would have nothing to find.
         broker.setExpiration(settings.expirationInFileMs);
         logs.letAllExpire(partition);
@@ -176,6 +176,9 @@ final class Life {
             logs.replicate(partition, partition.clients.flood(LEAK_WAVE, 0, isTransactional), null);
             logs.quietMinutesOnBothClocks(settings.minIdleMinutes + 1);
         }
+        // With a short idle time, the agent takes a part of each tick for a pause of its JVM. So
+        // the last wave needs longer to become idle.
+        logs.quietMinutesOnBothClocks(1);
         broker.cleanFiles(null);
         broker.cleanFiles(new Crash(0, null));
         startWithAgent(settings.usual(), broker.partitions, null);
