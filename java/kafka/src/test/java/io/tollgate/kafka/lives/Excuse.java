@@ -10,6 +10,11 @@ enum Excuse {
     EXPIRED(26),
     /** An entry expired by a later batch with an older time, which a truncation has cut off. */
     EXPIRED_BY_TRUNCATED_BATCH(1),
+    /**
+     * Only the agent has an expired entry, with the time of a truncated marker. That marker had the
+     * coordinator epoch -1, which no coordinator writes, so the entry shows no trace of it.
+     */
+    MARKER_WITHOUT_EPOCH(1),
     /** The agent has forgotten this very producer, for a cause that {@link Losses} accepts. */
     FORGOTTEN(60),
     /** A producer came back after one of those, so a twin knows fewer of its batches. */

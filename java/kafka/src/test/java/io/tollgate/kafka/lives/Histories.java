@@ -10,7 +10,7 @@ import java.util.Map;
  * differ between the twins: the very producer must have been forgotten, or have expired.
  */
 final class Histories {
-    private record Write(long timeMs, long offset) {}
+    private record Write(long timeMs, long offset, boolean isMarkerWithoutEpoch) {}
 
     private static final class History {
         /** Of its batches. A time that overflows Kafka's rule counts as the end of time. */
@@ -59,7 +59,7 @@ final class Histories {
             one.newestMs =
                     Math.max(one.newestMs, batch.timeMs() < Long.MIN_VALUE / 2 ? Long.MAX_VALUE : batch.timeMs());
             one.expiredUpToMs = Math.max(one.expiredUpToMs, expiredUpToMs);
-            one.writes.add(new Write(batch.timeMs(), next));
+            one.writes.add(new Write(batch.timeMs(), next, batch.isMarker() && batch.coordinatorEpoch() < 0));
             next += batch.records();
         }
         highestOffset = Math.max(highestOffset, next);
@@ -125,7 +125,14 @@ final class Histories {
         boolean isMissing = ofGuarded == null;
         return excuses.useIf(isMissing && only.lastOffset() < one.forgottenBefore, Excuse.FORGOTTEN)
                 || excuses.useIf(one.expiredUpToMs - only.timeMs() >= 0, Excuse.EXPIRED)
-                || excuses.useIf(isMissing && hasExpiredLaterBatch(one, only), Excuse.EXPIRED_BY_TRUNCATED_BATCH);
+                || excuses.useIf(isMissing && hasExpiredLaterBatch(one, only), Excuse.EXPIRED_BY_TRUNCATED_BATCH)
+                || excuses.useIf(!isMissing && wasRenewedWithoutEpoch(one, only), Excuse.MARKER_WITHOUT_EPOCH);
+    }
+
+    /** Whether the entry had expired, and a marker without a coordinator epoch set its time. */
+    private static boolean wasRenewedWithoutEpoch(History one, Entry entry) {
+        return one.oldestMs <= one.expiredUpToMs
+                && one.writes.stream().anyMatch(write -> write.isMarkerWithoutEpoch && write.timeMs == entry.timeMs());
     }
 
     /** A leader stores any negative time as -1, so here even the lowest one expires. */
