@@ -12,6 +12,8 @@ record SnapshotCopy(Path path, ByteBuffer bytes) {
     private static final int COUNT_AT = 6;
     private static final int ENTRIES_AT = 10;
     private static final int ENTRY_BYTES = 46;
+    private static final int TIME_IN_ENTRY = 26;
+    private static final long NO_TIME = -1;
 
     static SnapshotCopy of(Path path) throws IOException {
         return new SnapshotCopy(path, ByteBuffer.wrap(Files.readAllBytes(path)));
@@ -27,10 +29,16 @@ record SnapshotCopy(Path path, ByteBuffer bytes) {
         return isIntact() && bytes.limit() > ENTRIES_AT && bytes.getLong(ENTRIES_AT) == -1;
     }
 
+    /**
+     * Returns the producers whose entries have a time. Kafka drops the others as expired when it
+     * loads the snapshot. It makes such entries when it replays markers that its cleaner emptied.
+     */
     Set<Long> producerIds() {
         Set<Long> ids = new HashSet<>();
         for (int at = ENTRIES_AT; at < bytes.limit(); at += ENTRY_BYTES) {
-            ids.add(bytes.getLong(at));
+            if (bytes.getLong(at + TIME_IN_ENTRY) != NO_TIME) {
+                ids.add(bytes.getLong(at));
+            }
         }
         return ids;
     }
