@@ -79,8 +79,9 @@ public interface Jvm {
     }
 
     static Jvm real() {
-        // Its thread ends when it has no work, so a broker that has never packed has none.
-        Executor background = new ThreadPoolExecutor(0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
+        // Its thread ends as soon as it has no work. So a broker that has never packed has none,
+        // and no idle one outlives a broker, which Kafka's test kit would report as a leak.
+        Executor background = new ThreadPoolExecutor(0, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
             Thread thread = new Thread(task, "tollgate-files");
             thread.setDaemon(true);
             return thread;
