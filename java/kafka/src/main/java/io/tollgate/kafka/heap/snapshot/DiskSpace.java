@@ -88,7 +88,8 @@ public final class DiskSpace {
      * for a moment, because otherwise a nearly full disk could never free the replaced files.
      */
     public Closeable borrow(Path directory, long bytes) throws IOException {
-        return bytes <= jvm.freeBytes(directory) / LOAN_DIVISOR ? () -> {} : claim(directory, bytes);
+        boolean isSmall = Math.max(bytes, BLOCK_BYTES) <= jvm.freeBytes(directory) / LOAN_DIVISOR;
+        return isSmall ? () -> {} : claim(directory, bytes);
     }
 
     /**

@@ -199,4 +199,11 @@ class DiskSpaceTest {
         probe.space().borrow(disk, 1_000).close();
         assertThrows(IOException.class, () -> probe.space().borrow(disk, MB / 4));
     }
+
+    /** A crash would leave the file, and Kafka's recovery would have no block for a snapshot. */
+    @Test
+    void a_tiny_replacement_does_not_take_the_last_block() {
+        machine.freeBytes = () -> 5_000;
+        assertThrows(IOException.class, () -> probe.space().borrow(disk, 62));
+    }
 }
