@@ -245,11 +245,13 @@ final class Broker {
         for (long offset :
                 Partition.snapshots(partition.guardedFolder).subSet(before, false, Math.max(before, after), true)) {
             Path file = partition.guardedFolder.resolve("%020d.tollgate".formatted(offset));
-            // A whole snapshot may have a stale file beside it.
-            boolean isSplit = SnapshotCopy.of(Partition.snapshot(partition.guardedFolder, offset))
-                    .isSplit();
+            // A snapshot that was written again may have a stale file beside it.
+            SnapshotCopy snapshot = SnapshotCopy.of(Partition.snapshot(partition.guardedFolder, offset));
+            boolean needsFile = snapshot.isSplit() && !Disk.isStale(file, snapshot);
             boolean hasFailed = twins.guardedDisk.harmed.has(file, Excuse.FAILED_SYNC);
-            if (isSplit && !twins.guardedDisk.isSynced(file) && !twins.excuses.useIf(hasFailed, Excuse.UNSYNCED_FILE)) {
+            if (needsFile
+                    && !twins.guardedDisk.isSynced(file)
+                    && !twins.excuses.useIf(hasFailed, Excuse.UNSYNCED_FILE)) {
                 throw new AssertionError("the recovery point has moved to " + after + " before the sync of " + file);
             }
         }

@@ -300,6 +300,13 @@ public final class Disk {
         return file.toString().endsWith(".tollgate");
     }
 
+    /** Whether this packed file has the header of another snapshot's file. */
+    static boolean isStale(Path file, SnapshotCopy split) throws IOException {
+        return Files.exists(file)
+                && Files.size(file) >= HEADER_BYTES
+                && ByteBuffer.wrap(Files.readAllBytes(file)).getInt(NUMBER_AT) != split.numberOfFile();
+    }
+
     static boolean isInSwap(Path folder) throws IOException {
         return !Partition.files(folder, one -> one.toString().endsWith(".log.swap"))
                 .isEmpty();

@@ -12,6 +12,7 @@ record SnapshotCopy(Path path, ByteBuffer bytes) {
     private static final int COUNT_AT = 6;
     private static final int ENTRIES_AT = 10;
     private static final int ENTRY_BYTES = 46;
+    private static final int NUMBER_IN_LINK = 10;
     private static final int TIME_IN_ENTRY = 26;
     private static final long NO_TIME = -1;
 
@@ -27,6 +28,11 @@ record SnapshotCopy(Path path, ByteBuffer bytes) {
     /** The link is the first entry. */
     boolean isSplit() {
         return isIntact() && bytes.limit() > ENTRIES_AT && bytes.getLong(ENTRIES_AT) == -1;
+    }
+
+    /** Returns the random number that a split snapshot shares with its packed file. */
+    int numberOfFile() {
+        return bytes.getInt(ENTRIES_AT + NUMBER_IN_LINK);
     }
 
     /**
