@@ -79,8 +79,8 @@ public interface Jvm {
     }
 
     static Jvm real() {
-        // Its thread ends as soon as it has no work. So a broker that has never packed has none,
-        // and no idle one outlives a broker, which Kafka's test kit would report as a leak.
+        // The executor's thread starts with a task, and ends as soon as no task is left. A thread
+        // that waited for more could outlive its broker, and Kafka's test kit fails on that.
         Executor background = new ThreadPoolExecutor(0, 1, 0, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
             Thread thread = new Thread(task, "tollgate-files");
             thread.setDaemon(true);

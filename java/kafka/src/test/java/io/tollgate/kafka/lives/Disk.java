@@ -300,7 +300,10 @@ public final class Disk {
         return file.toString().endsWith(".tollgate");
     }
 
-    /** Whether this packed file has the header of another snapshot's file. */
+    /**
+     * Whether this packed file is left from an earlier snapshot at the same offset. Its header then
+     * has another random number than the snapshot that is there now.
+     */
     static boolean isStale(Path file, SnapshotCopy split) throws IOException {
         return Files.exists(file)
                 && Files.size(file) >= HEADER_BYTES

@@ -88,6 +88,8 @@ public final class DiskSpace {
      * for a moment, because otherwise a nearly full disk could never free the replaced files.
      */
     public Closeable borrow(Path directory, long bytes) throws IOException {
+        // Even a tiny file takes a block. A crash leaves the file behind, so that block must not be
+        // one of the last, which Kafka's recovery needs.
         boolean isSmall = Math.max(bytes, BLOCK_BYTES) <= jvm.freeBytes(directory) / LOAN_DIVISOR;
         return isSmall ? () -> {} : claim(directory, bytes);
     }
