@@ -346,6 +346,20 @@ tests:
           - labels: 'ALERTS{alertname="TollgateExpectsHarm", alertstate="firing", job="kafka", instance="grows", severity="warning"}'
             value: 1
 
+  - name: a forecast that moves beyond three days is no all-clear
+    interval: 1m
+    input_series:
+      # The growth slows after 30 minutes, and ends after 90.
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="slows"}', values: '257000x29 260000x59 -1x10' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="slows"}', values: '39x100' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="slows"}', values: '0x100' }
+    promql_expr_test:
+      - expr: 'sum by (alertname) (count_over_time(ALERTS{alertstate="firing"}[69m30s]))'
+        eval_time: 85m
+        exp_samples:
+          - { labels: '{alertname="TollgateExpectsHarm"}', value: 70 }
+      - { expr: 'ALERTS', eval_time: 95m, exp_samples: [] }
+
   - name: the gauge
     interval: 1m
     input_series:

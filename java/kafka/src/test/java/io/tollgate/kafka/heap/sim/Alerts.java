@@ -29,7 +29,7 @@ final class Alerts {
         lastForecast = nextStepSeconds >= 0 ? tick : lastForecast;
         boolean isHigh = tick - lastAt40 < Weeks.HOUR / 2;
         boolean isNear = percent >= 70 || nearLimit && isHigh && tick - lastAt70 < HOLD;
-        boolean goesOn = expectsHarm && (isNear || isHigh && tick - lastForecast < HOLD);
+        boolean goesOn = expectsHarm && (nextStepSeconds >= 0 || isNear || isHigh && tick - lastForecast < HOLD);
         boolean expects = ticksInSight > Weeks.HOUR / 6 || goesOn;
 
         if (!fires() && (isNear || expects)) {
