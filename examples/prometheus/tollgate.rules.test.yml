@@ -349,7 +349,8 @@ tests:
   - name: a forecast that moves beyond three days is no all-clear
     interval: 1m
     input_series:
-      # The growth slows after 30 minutes, and ends after 90.
+      # Three days are 259,200 seconds. The forecast moves beyond that after 30 minutes, and ends
+      # after 90. The gauge stays under 40 %, so only the forecast can keep the alert firing.
       - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="slows"}', values: '257000x29 260000x59 -1x10' }
       - { series: 'tollgate_heap_limit_percent{job="kafka", instance="slows"}', values: '39x100' }
       - { series: 'tollgate_heap_step{job="kafka", instance="slows"}', values: '0x100' }
