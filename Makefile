@@ -94,7 +94,9 @@ test-all: ## All tests, for a release: takes hours, and resumes
 	@scripts/check-tools all
 	@TEST_LIMIT_S=$(or $(TEST_LIMIT_S),14400) $(call parts,$(ALL_COMPUTES),$(ALL_WAITS),$(ALL_ALONE)) RESUME=1
 
-test-compat: build lib broker-jars ## What worked with an older release still works
+test-compat: build lib broker-jars ## The released manual's programs and commands work, and stored files open
+	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni --test stored
+	$(MAVEN_TEST) test -am -pl kafka $(ANY_TESTS) -Dtest=StoredFilesTest,IdleFileTest
 	tests/compat/run
 
 coverage: engine-jni broker-jars ## The lines that no test reaches: target/coverage

@@ -2,10 +2,8 @@ import java.io.PrintStream;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,11 +21,9 @@ import kafka.tools.StorageTool;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaAlteration.Op;
@@ -41,7 +37,7 @@ import org.apache.kafka.tools.ConfigCommand;
  * Runs real brokers with the agent, one after the other, on 127.0.0.1. Prints a line for each use:
  * "+ use", or "- use".
  *
- * <p>Arguments: an empty folder, agent.txt, and the data of a broker that an older release guarded.
+ * <p>Arguments: an empty folder, and agent.txt.
  */
 public final class Brokers {
     static final PrintStream REPORT = System.out;
@@ -49,6 +45,7 @@ public final class Brokers {
     static Path work;
     /** The log of all brokers, and where that of the latest one begins. */
     static Path log;
+
     static int begin;
     static int port;
 
@@ -90,17 +87,38 @@ public final class Brokers {
         port = freePort();
         int controller = freePort();
         Properties properties = new Properties();
-        properties.putAll(Map.of("process.roles", "broker,controller", "node.id", "1", "controller.listener.names", "CONTROLLER",
-                "controller.quorum.voters", "1@127.0.0.1:" + controller,
-                "listeners", "PLAINTEXT://127.0.0.1:" + port + ",CONTROLLER://127.0.0.1:" + controller,
-                "log.dirs", (data == null ? work.resolve(name) : data).toString(), "num.partitions", "1",
-                "offsets.topic.replication.factor", "1"));
+        properties.putAll(Map.of(
+                "process.roles",
+                "broker,controller",
+                "node.id",
+                "1",
+                "controller.listener.names",
+                "CONTROLLER",
+                "controller.quorum.voters",
+                "1@127.0.0.1:" + controller,
+                "listeners",
+                "PLAINTEXT://127.0.0.1:" + port + ",CONTROLLER://127.0.0.1:" + controller,
+                "log.dirs",
+                (data == null ? work.resolve(name) : data).toString(),
+                "num.partitions",
+                "1",
+                "offsets.topic.replication.factor",
+                "1"));
         properties.putAll(settings);
         Path file = work.resolve(name + ".properties");
         try (var out = Files.newOutputStream(file)) {
             properties.store(out, null);
         }
-        StorageTool.execute(new String[] {"format", "--ignore-formatted", "--cluster-id", "AAAAAAAAAAAAAAAAAAAAAA", "--config", file.toString()}, System.out);
+        StorageTool.execute(
+                new String[] {
+                    "format",
+                    "--ignore-formatted",
+                    "--cluster-id",
+                    "AAAAAAAAAAAAAAAAAAAAAA",
+                    "--config",
+                    file.toString()
+                },
+                System.out);
         KafkaRaftServer server = new KafkaRaftServer(new KafkaConfig(properties), Time.SYSTEM);
         server.startup();
         return server;
@@ -125,7 +143,8 @@ public final class Brokers {
 
     static Map<String, String> attributes(String bean) throws Exception {
         Map<String, String> types = new HashMap<>();
-        for (MBeanAttributeInfo attribute : BEANS.getMBeanInfo(new ObjectName(bean)).getAttributes()) {
+        for (MBeanAttributeInfo attribute :
+                BEANS.getMBeanInfo(new ObjectName(bean)).getAttributes()) {
             types.put(attribute.getName(), attribute.getType());
         }
         return types;
@@ -138,71 +157,29 @@ public final class Brokers {
     static boolean alter(Admin admin, String type, String name, Double perHour) throws Exception {
         Map<String, String> entity = new HashMap<>();
         entity.put(type, name);
-        admin.alterClientQuotas(List.of(new ClientQuotaAlteration(new ClientQuotaEntity(entity),
-                List.of(new Op("producer_ids_rate", perHour))))).all().get(5, TimeUnit.SECONDS);
+        admin.alterClientQuotas(List.of(new ClientQuotaAlteration(
+                        new ClientQuotaEntity(entity), List.of(new Op("producer_ids_rate", perHour)))))
+                .all()
+                .get(5, TimeUnit.SECONDS);
         return true;
     }
 
     /** Changes a setting of all brokers. */
     static boolean set(Admin admin, String setting, String value) throws Exception {
-        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""),
-                List.of(new AlterConfigOp(new ConfigEntry(setting, value), AlterConfigOp.OpType.SET)))).all().get(5, TimeUnit.SECONDS);
+        admin.incrementalAlterConfigs(Map.of(
+                        new ConfigResource(ConfigResource.Type.BROKER, ""),
+                        List.of(new AlterConfigOp(new ConfigEntry(setting, value), AlterConfigOp.OpType.SET))))
+                .all()
+                .get(5, TimeUnit.SECONDS);
         return true;
-    }
-
-    /** Removes a dynamic setting of all brokers. */
-    static void unset(Admin admin, String setting) throws Exception {
-        admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.BROKER, ""),
-                List.of(new AlterConfigOp(new ConfigEntry(setting, null), AlterConfigOp.OpType.DELETE)))).all().get(5, TimeUnit.SECONDS);
     }
 
     static boolean kafkaConfigs(String... arguments) {
-        ConfigCommand.main(Stream.concat(Stream.of("--bootstrap-server", "127.0.0.1:" + port, "--entity-type", "users"), Stream.of(arguments)).toArray(String[]::new));
+        ConfigCommand.main(Stream.concat(
+                        Stream.of("--bootstrap-server", "127.0.0.1:" + port, "--entity-type", "users"),
+                        Stream.of(arguments))
+                .toArray(String[]::new));
         return true;
-    }
-
-    /** The files of a topic's first partition, oldest first. */
-    static List<Path> files(Path data, String topic, String suffix) throws Exception {
-        try (Stream<Path> files = Files.list(data.resolve(topic + "-0"))) {
-            return files.filter(file -> file.toString().endsWith(suffix)).sorted().toList();
-        }
-    }
-
-    /** A broker has started a moment before it leads. Only a leader answers this request. */
-    static void awaitLeader(String topic) throws Exception {
-        try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port))) {
-            admin.listOffsets(Map.of(new TopicPartition(topic, 0), OffsetSpec.latest())).all().get();
-        }
-    }
-
-    /**
-     * Sends each batch of the topic's log again. A broker that knows the producer answers with the
-     * old offset. It tries only once, because a second try would find the producers of the first.
-     */
-    static void retries(Path data, String topic, int producers) throws Exception {
-        int sent = 0;
-        int recognised = 0;
-        List<ByteBuffer> segments = new ArrayList<>();
-        for (Path file : files(data, topic, ".log")) {
-            segments.add(ByteBuffer.wrap(Files.readAllBytes(file)));
-        }
-        awaitLeader(topic);
-        try (Connection connection = new Connection(port)) {
-            for (ByteBuffer segment : segments) {
-                while (segment.hasRemaining()) {
-                    // A batch begins with its offset, which clients send as 0, and the size of the rest.
-                    long offset = segment.getLong();
-                    byte[] rest = new byte[segment.getInt()];
-                    segment.get(rest);
-                    ByteBuffer batch = ByteBuffer.allocate(Long.BYTES + Integer.BYTES + rest.length);
-                    batch.putLong(0).putInt(rest.length).put(rest).flip();
-                    sent++;
-                    recognised += connection.produce(topic, batch) == offset ? 1 : 0;
-                }
-            }
-        }
-        REPORT.println((sent == producers && recognised == producers ? "+ " : "- ") + "retries of the " + producers
-                + " producers of " + topic + " are duplicates // " + (sent - recognised) + " of " + sent + " were stored twice");
     }
 
     public static void main(String[] arguments) {
@@ -219,8 +196,6 @@ public final class Brokers {
             status = 0;
         } catch (Throwable e) {
             e.printStackTrace();
-            // The report shows only the last line.
-            System.err.println(e);
         } finally {
             // Brokers have threads that would go on.
             Runtime.getRuntime().halt(status);
@@ -235,48 +210,24 @@ public final class Brokers {
 
     static void run(String[] arguments) throws Exception {
         logInto(Path.of(arguments[0]));
-        List<String[]> promised = Files.readAllLines(Path.of(arguments[1])).stream().map(line -> line.split(" ")).toList();
-        // Without a new setting, these four brokers would only repeat the checks of the first release.
-        if (promised.stream().anyMatch(line -> line[0].equals("setting"))) {
-            settings(promised);
-        }
-        for (String[] line : promised) {
-            // First, because a broker deletes the file of idle times when that is a day old.
-            if (line[0].equals("idle") && arguments.length > 2) {
-                IdleData.check(Path.of(arguments[2]), Integer.parseInt(line[2]));
-            }
-        }
-        defaults(promised, arguments.length > 2 ? Path.of(arguments[2]) : null);
-        for (String[] line : promised) {
-            if (line[0].equals("lenient")) {
-                lenient(line[1]);
-            }
-            if (line[0].equals("chain") && arguments.length > 2) {
-                chain(Path.of(arguments[2]), line[1], Integer.parseInt(line[2]));
-            }
-        }
-        if (promised.stream().anyMatch(line -> line[0].equals("status"))) {
-            Status.run(promised);
-        }
+        List<String[]> promised = Files.readAllLines(Path.of(arguments[1])).stream()
+                .map(line -> line.split(" "))
+                .toList();
+        settings(promised);
+        defaults(promised);
+        lenient("pack");
+        Status.run(promised);
     }
 
     static void lenient(String mode) throws Exception {
-        KafkaRaftServer broker = start(mode, null, Map.of("producer.id.quota.mode", mode, "producer.id.quota.default.rate", "0.5"));
+        KafkaRaftServer broker =
+                start(mode, null, Map.of("producer.id.quota.mode", mode, "producer.id.quota.default.rate", "0.5"));
         logs("Tollgate guards this broker: mode " + mode);
-        use("JMX shows mode " + mode, () -> read("kafka.server:type=ProducerIds", "Mode").equals(mode));
+        use(
+                "JMX shows mode " + mode,
+                () -> read("kafka.server:type=ProducerIds", "Mode").equals(mode));
         use("mode " + mode + " refuses nobody", () -> arrives(send("seen")) && arrives(send("seen")));
         logs("Tollgate in mode " + mode + " would have throttled user ANONYMOUS");
-        stop(broker);
-    }
-
-    /** Lets a broker recover the topic from its oldest snapshot with a file of packed producers. */
-    static void chain(Path data, String topic, int producers) throws Exception {
-        long offset = Long.parseLong(files(data, topic, ".tollgate").get(0).getFileName().toString().substring(0, 20));
-        Files.delete(data.resolve(".kafka_cleanshutdown"));
-        Files.writeString(data.resolve("recovery-point-offset-checkpoint"), "0\n1\n" + topic + " 0 " + offset + "\n");
-        KafkaRaftServer broker = start("chain", data, Map.of());
-        logs("Recovering unflushed segment " + offset);
-        retries(data, topic, producers);
         stop(broker);
     }
 
@@ -285,13 +236,18 @@ public final class Brokers {
             Map<String, String> settings = new HashMap<>();
             settings.put("producer.id.quota.mode", value == 3 ? "OBSERVE" : "enforce");
             settings.put("producer.id.quota.default.rate", "0.5");
-            promised.stream().filter(line -> line[0].equals("setting")).forEach(line -> settings.put(line[1], line[value]));
+            promised.stream()
+                    .filter(line -> line[0].equals("setting"))
+                    .forEach(line -> settings.put(line[1], line[value]));
             KafkaRaftServer broker = start("settings-" + value, null, settings);
-            logs("Tollgate guards this broker: mode " + settings.get("producer.id.quota.mode").toLowerCase());
+            logs("Tollgate guards this broker: mode "
+                    + settings.get("producer.id.quota.mode").toLowerCase());
             String text = log();
             for (var setting : settings.entrySet()) {
-                use(setting.getKey() + "=" + setting.getValue(), () -> !text.contains(" " + setting.getKey() + " = ")
-                        && !text.contains("unknown setting " + setting.getKey()));
+                use(
+                        setting.getKey() + "=" + setting.getValue(),
+                        () -> !text.contains(" " + setting.getKey() + " = ")
+                                && !text.contains("unknown setting " + setting.getKey()));
             }
             if (value == 3) {
                 use("mode observe refuses nobody", () -> arrives(send("seen")) && arrives(send("seen")));
@@ -302,55 +258,80 @@ public final class Brokers {
         KafkaRaftServer off = start("off", null, Map.of("producer.id.quota.mode", "off"));
         logs("Tollgate is off");
         stop(off);
-        KafkaRaftServer wrong = start("wrong", null, Map.of("producer.id.quota.burst", "2", "producer.id.quota.mod", "off"));
-        logs("Tollgate is disabled, so producer ID quotas are not enforced on this broker: producer.id.quota.burst = 2: must be 0 to 1");
+        KafkaRaftServer wrong =
+                start("wrong", null, Map.of("producer.id.quota.burst", "2", "producer.id.quota.mod", "off"));
+        logs("Tollgate is disabled, so producer ID quotas are not enforced on this broker: "
+                + "producer.id.quota.burst = 2: must be 0 to 1");
         stop(wrong);
     }
 
-    static void defaults(List<String[]> promised, Path data) throws Exception {
+    static void defaults(List<String[]> promised) throws Exception {
         String sums = "kafka.server:type=ProducerIds";
         String user = sums + ",user=ANONYMOUS";
-        KafkaRaftServer broker = start("defaults", data, Map.of("producer.id.quota.default.rate", "3",
-                "producer.id.quota.max.throttle.ms", "500", "producer.id.quota.mod", "off"));
-        logs("Tollgate guards this broker: mode enforce, default quota 3 new producer IDs per hour for each user, window 3600 s in 4 layers");
+        KafkaRaftServer broker = start(
+                "defaults",
+                null,
+                Map.of(
+                        "producer.id.quota.default.rate",
+                        "3",
+                        "producer.id.quota.max.throttle.ms",
+                        "500",
+                        "producer.id.quota.mod",
+                        "off"));
+        logs("Tollgate guards this broker: mode enforce, default quota 3 new producer IDs per hour for each user, "
+                + "window 3600 s in 4 layers");
         logs("Tollgate ignores the unknown setting producer.id.quota.mod. Did you mean producer.id.quota.mode?");
-        if (data != null) {
-            logs("Tollgate quota changed: user alice may use 200 new producer IDs per hour (producer_ids_rate)");
-        }
-        use("a quota of 3 lets 3 new producers pass", () -> arrives(send("orders")) && arrives(send("orders")) && arrives(send("events")));
+        use(
+                "a quota of 3 lets 3 new producers pass",
+                () -> arrives(send("orders")) && arrives(send("orders")) && arrives(send("events")));
         Future<?> refused = send("events");
-        logs("Tollgate throttled user ANONYMOUS (1 request). It exceeded its quota of 3 new producer IDs per hour (producer.id.quota.default.rate)");
+        logs("Tollgate throttled user ANONYMOUS (1 request). "
+                + "It exceeded its quota of 3 new producer IDs per hour (producer.id.quota.default.rate)");
         for (String[] line : promised) {
-            for (String bean : line[0].equals("both") ? List.of(sums, user) : line[0].equals("sums") ? List.of(sums) : line[0].equals("user") ? List.of(user) : List.<String>of()) {
-                use(bean + " has " + line[1] + ", a " + line[2], () -> line[2].equals(attributes(bean).get(line[1])));
+            for (String bean : line[0].equals("both")
+                    ? List.of(sums, user)
+                    : line[0].equals("sums")
+                            ? List.of(sums)
+                            : line[0].equals("user") ? List.of(user) : List.<String>of()) {
+                use(
+                        bean + " has " + line[1] + ", a " + line[2],
+                        () -> line[2].equals(attributes(bean).get(line[1])));
             }
         }
-        use("JMX counts", () -> read(user, "Admitted").equals(3L) && read(user, "QuotaPerHour").equals(3.0) && read(sums, "Mode").equals("enforce"));
+        use(
+                "JMX counts",
+                () -> read(user, "Admitted").equals(3L)
+                        && read(user, "QuotaPerHour").equals(3.0)
+                        && read(sums, "Mode").equals("enforce"));
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + port))) {
             use("an admin client sets producer_ids_rate", () -> alter(admin, "user", "alice", 300.0));
             logs("Tollgate quota changed: user alice may use 300 new producer IDs per hour (producer_ids_rate)");
-            use("an admin client reads producer_ids_rate", () -> admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get()
-                    .get(new ClientQuotaEntity(Map.of("user", "alice"))).get("producer_ids_rate") == 300.0);
+            use(
+                    "an admin client reads producer_ids_rate",
+                    () -> admin.describeClientQuotas(ClientQuotaFilter.all())
+                                    .entities()
+                                    .get()
+                                    .get(new ClientQuotaEntity(Map.of("user", "alice")))
+                                    .get("producer_ids_rate")
+                            == 300.0);
             use("a client ID can have a producer_ids_rate", () -> alter(admin, "client-id", "a", 5.0));
             logs("Tollgate ignores producer_ids_rate of ");
             alter(admin, "client-id", "a", null);
-            use("kafka-configs sets producer_ids_rate", () -> kafkaConfigs("--entity-default", "--alter", "--add-config", "producer_ids_rate=1000000000"));
-            logs("Tollgate default quota changed: users without a quota of their own may use 1000000000 new producer IDs per hour");
+            use(
+                    "kafka-configs sets producer_ids_rate",
+                    () -> kafkaConfigs("--entity-default", "--alter", "--add-config", "producer_ids_rate=1000000000"));
+            logs("Tollgate default quota changed: "
+                    + "users without a quota of their own may use 1000000000 new producer IDs per hour");
             use("a producer passes after its quota was raised", () -> arrives(refused));
-            // No quota holds now, so a forgotten producer is stored twice, and not refused.
-            for (String[] line : promised) {
-                if (line[0].equals("packed") && data != null) {
-                    // If Kafka had read the producers from the log again, they would be unpacked.
-                    use("a start loads packed producers", () -> (Long) read(sums, "PackedEntries") > 0 && read(sums, "Forgotten").equals(0L));
-                    retries(data, line[1], Integer.parseInt(line[2]));
-                }
-            }
-            use("kafka-configs removes producer_ids_rate", () -> kafkaConfigs("--entity-default", "--alter", "--delete-config", "producer_ids_rate"));
-            alter(admin, "user", "alice", 200.0);
+            use(
+                    "kafka-configs removes producer_ids_rate",
+                    () -> kafkaConfigs("--entity-default", "--alter", "--delete-config", "producer_ids_rate"));
             for (String[] line : promised) {
                 if (line[0].equals("dynamic")) {
                     begin = Files.readString(log).length();
-                    use(line[1] + " changes to " + line[2] + " while the broker runs", () -> set(admin, line[1], line[2]));
+                    use(
+                            line[1] + " changes to " + line[2] + " while the broker runs",
+                            () -> set(admin, line[1], line[2]));
                     logs(String.join(" ", List.of(line).subList(3, line.length)));
                 }
             }

@@ -321,7 +321,7 @@ fn a_shorter_window_keeps_keys_that_came_a_second_ago() {
 fn a_snapshot_of_version_4_goes_on_under_a_key_limit() {
     let start = 1_796_004_200_000;
     let config = || builder().default_key_limit(Some(1_010));
-    let mut snapshot = fs::read("tests/compat/cb59bd6/snapshots/bucket@1796004200000.tollgate").unwrap();
+    let mut snapshot = fs::read("tests/compat/snapshot-4/cb59bd6-bucket@1796004200000.tollgate").unwrap();
     assert_eq!(snapshot[8], 4);
     for now in (0..8).map(|period| start + period * PERIOD) {
         let (engine, _) = restore(config(), &snapshot, now);
@@ -508,7 +508,7 @@ fn a_restore_with_less_room_for_layers_leaves_some_out() {
 #[test]
 fn a_snapshot_of_version_2_survives_a_second_restart() {
     let now = 1_796_004_200_000;
-    let old = fs::read("tests/compat/d2005af/snapshots/bucket@1796004200000.tollgate").unwrap();
+    let old = fs::read("tests/compat/snapshot-2/d2005af-bucket@1796004200000.tollgate").unwrap();
     let (first, restored) = restore(builder(), &old, now);
     assert_eq!((restored.principals, restored.layers), (4, 5));
     let (second, _) = restore(builder(), &first.snapshot(now), now);
@@ -549,10 +549,10 @@ fn a_sweep_between_a_restore_and_the_quota_hands_out_no_token() {
     assert_eq!(after.totals(21 * HOUR).principals, 0);
 }
 
-/// Version 5 has a balance without its quota. tests/compat/README.md describes the file.
+/// Version 5 has a balance without its quota. tests/stored/limiter.rs describes the file.
 #[test]
 fn a_limiter_of_version_5_keeps_its_balances_through_a_second_restart() {
-    let old = fs::read("tests/compat/44aab977/limiter.tollgate").unwrap();
+    let old = fs::read("tests/compat/snapshot-5/44aab977-limiter.tollgate").unwrap();
     let one_a_second = Quota::per_hour(3600.0, 1.0).unwrap();
     let at = |seconds: u64| {
         let now = std::time::Duration::from_secs(1_796_004_200 + seconds);
@@ -571,12 +571,12 @@ fn a_limiter_of_version_5_keeps_its_balances_through_a_second_restart() {
     }
 }
 
-/// Version 6 does not say what was reserved. tests/compat/README.md describes the file.
+/// Version 6 does not say what was reserved. tests/stored/limiter.rs describes the file.
 #[test]
 fn a_full_limiter_of_version_6_stays_whole_through_further_restarts() {
     let now = std::time::Duration::from_secs(1_796_004_202);
     let builder = tollgate::KeyLimiter::builder().key_limit(1_000_000).max_memory_bytes(1 << 20);
-    let mut bytes = fs::read("tests/compat/59997da5/limiter.tollgate").unwrap();
+    let mut bytes = fs::read("tests/compat/snapshot-6/59997da5-limiter.tollgate").unwrap();
     for version in [6, 7, 7] {
         assert_eq!(bytes[8], version);
         let limiter = builder.clone().clock(move || now).restore(&bytes).unwrap();

@@ -217,10 +217,8 @@ class TargetChangesIT {
 
     private void run(Map<String, List<Double>> tilesAtTheEnd) throws Exception {
         expectTiles(END, tilesAtTheEnd);
-        for (Path dashboard : Dashboard.withReleases()) {
-            for (String query : Dashboard.queries(dashboard)) {
-                story.expectNoError(NEW_POD + 1, query.replace("[10s]", "[4m]"));
-            }
+        for (String query : Dashboard.queries()) {
+            story.expectNoError(NEW_POD + 1, query.replace("[10s]", "[4m]"));
         }
         story.run(temp, RULES);
     }
@@ -256,12 +254,10 @@ class TargetChangesIT {
     /** @param tiles for each tile, the value of each of its queries */
     private void expectTiles(int minute, Map<String, List<Double>> tiles) throws IOException {
         assertEquals(Set.copyOf(Dashboard.firstRow()), tiles.keySet());
-        for (Path dashboard : Dashboard.withReleases()) {
-            for (String title : Dashboard.firstRow(dashboard)) {
-                List<String> queries = Dashboard.queriesOf(dashboard, title);
-                for (int i = 0; i < queries.size(); i++) {
-                    story.expectValue(minute, queries.get(i), tiles.get(title).get(i));
-                }
+        for (String title : Dashboard.firstRow()) {
+            List<String> queries = Dashboard.queriesOf(title);
+            for (int i = 0; i < queries.size(); i++) {
+                story.expectValue(minute, queries.get(i), tiles.get(title).get(i));
             }
         }
     }

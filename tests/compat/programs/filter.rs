@@ -1,0 +1,7 @@
+fn main() -> Result<(), tollgate::ConfigError> {
+    let window = std::time::Duration::from_secs(3600);
+    let seen = tollgate::LayeredBloomFilter::new(1_000_000, window, 0.001)?; // keys, false-positive rate
+    assert!(seen.insert("order-17")); // new
+    assert!(seen.contains("order-17"));
+    Ok(())
+}

@@ -1,0 +1,32 @@
+import io.tollgate.*;
+import java.util.Arrays;
+
+/** The names that the manual shows outside its programs. It prints those that are missing. */
+class Demo {
+    static final Object[] OTHERS = {Tollgate.NO_KEY_LIMIT, WindowedRate.class, Gcra.class, TokenBucket.class};
+
+    public static void main(String[] arguments) {
+        has(TollgateConfig.Builder.class, "windowMs layers defaultKeyLimit defaultQuota limiter maxThrottleMs "
+                + "falsePositiveRate maxPrincipals maxMemoryBytes monotonicClock seed");
+        has(TollgateConfig.class, "sizeOfFilter");
+        has(Tollgate.class, "create snapshot writeSnapshot restore restoreFile intern isLive name principals "
+                + "keyOf track trackFrom trackMany trackManyFrom contains touch remember forget "
+                + "refusal waitMs waitMsFrom setKeyLimit clearKeyLimit setDefaultKeyLimit keyLimit "
+                + "setQuota setUnlimited clearQuota setDefaultQuota clearDefaultQuota stats totals "
+                + "sources ignoredSources refusedForMemory sweep");
+        has(KeyLimiter.class, "check insert isActive forget reset setQuota setKeyLimit setDefaultQuota "
+                + "setDefaultKeyLimit usage forEachTenant tenants memoryBytes refusedForRoom save");
+        has(KeyLimiter.Builder.class, "keyLimit quota maxTenants maxMemoryBytes clock restore restoreFile");
+        has(LayeredBloomFilter.class, "insert contains lostKeys save snapshot");
+        has(LayeredBloomFilter.Builder.class, "clock restore restoreFile");
+        has(DispatchEstimator.class, "average");
+    }
+
+    static void has(Class<?> type, String names) {
+        for (String name : names.split(" ")) {
+            if (Arrays.stream(type.getMethods()).noneMatch(method -> method.getName().equals(name))) {
+                System.out.println(type.getName() + " lacks " + name);
+            }
+        }
+    }
+}
