@@ -5,8 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.BrokerHook;
-import io.tollgate.kafka.QuotaHook;
 import io.tollgate.kafka.broker.Generation;
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.config.LiveQuotas;
@@ -242,18 +240,6 @@ class BrokerCallbacksTest {
                 lines.soFar().stream()
                         .filter(line -> line.startsWith("Tollgate has memory for"))
                         .count());
-    }
-
-    @Test
-    @SuppressWarnings("deprecation")
-    void the_old_names_of_the_callbacks_guard_a_broker() throws Exception {
-        Broker broker = broker(1);
-        BrokerHook.created(broker.apis, broker.managers);
-        assertTrue(QuotaHook.interceptChange(
-                broker.managers, new UserEntity("alice"), LiveQuotas.KEY, Option.apply((Object) 5.0)));
-        assertEquals(1L, attribute(1, "OwnQuotas"));
-        BrokerHook.closed(broker.apis);
-        assertEquals(Map.of(), guarded());
     }
 
     /** With ZooKeeper and control.plane.listener.name, a broker has a second one. */

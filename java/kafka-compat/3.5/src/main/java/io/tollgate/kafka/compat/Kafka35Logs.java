@@ -5,7 +5,7 @@ import kafka.log.UnifiedLog;
 
 /** 3.5 to 4.0: the log is a Scala class. */
 @NeedsPrivateField(owner = "kafka.log.UnifiedLog", field = "lock", type = "java.lang.Object")
-public class Kafka35Logs implements Logs {
+public final class Kafka35Logs implements Logs {
     /** Guards the producer state, which is a plain HashMap. */
     private static final VarHandle LOCK = PrivateField.of(UnifiedLog.class, "lock", Object.class);
 

@@ -10,7 +10,7 @@ import org.apache.kafka.common.record.MemoryRecords;
         owner = "org.apache.kafka.common.record.MemoryRecords",
         field = "buffer",
         type = "java.nio.ByteBuffer")
-public class Kafka35Records implements Records {
+public final class Kafka35Records implements Records {
     /** Its accessor buffer() makes a copy, which the compiler of JDK 25 does not always remove. */
     private static final VarHandle BUFFER = PrivateField.of(MemoryRecords.class, "buffer", ByteBuffer.class);
 

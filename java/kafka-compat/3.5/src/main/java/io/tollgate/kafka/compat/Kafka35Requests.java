@@ -13,7 +13,7 @@ import org.apache.kafka.common.requests.RequestContext;
 import scala.Option;
 
 /** 3.5 to 4.3: a request is a Scala class inside RequestChannel. */
-public class Kafka35Requests implements Requests {
+public final class Kafka35Requests implements Requests {
     @Override
     public ProduceRequest produceBody(Object request) {
         return (ProduceRequest) body(request);

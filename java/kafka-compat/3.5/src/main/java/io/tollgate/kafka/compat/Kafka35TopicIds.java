@@ -5,7 +5,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 
 /** 3.5 to 4.0: produce requests name topics by name only. */
-public class Kafka35TopicIds implements TopicIds {
+public final class Kafka35TopicIds implements TopicIds {
     @Override
     public Object topic(TopicProduceData topic) {
         return topic.name();

@@ -6,7 +6,7 @@ import kafka.server.ClientQuotaManager;
 import kafka.server.ClientSensors;
 
 /** 3.8 and 3.9. */
-public class Kafka38Quotas extends ScalaQuotas {
+public final class Kafka38Quotas extends ScalaQuotas {
     @Override
     ClientSensors sensors(ClientQuotaManager quotas, RequestChannel.Request request) {
         return quotas.getOrCreateQuotaSensors(request.session(), CLIENT_ID);
