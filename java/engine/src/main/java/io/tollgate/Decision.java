@@ -22,20 +22,12 @@ public final class Decision {
      * call.
      */
     public static final int STALE = 3;
-    /**
-     * From {@link Tollgate#touch}: the ID is new, and nothing was changed. From
-     * {@link Tollgate#await}: a new ID would be admitted.
-     */
+    /** From {@link Tollgate#touch}: the ID is new, and nothing was changed. */
     public static final int NEW = 4;
     /** The native side had an internal error. Let the ID pass, and count the fault. */
     public static final int FAULT = 255;
 
     private Decision() {}
-
-    /** Packs a refusal. A wait that does not fit into 32 bits becomes the longest that does. */
-    static long throttled(long waitMs) {
-        return Math.min(waitMs, 0xffff_ffffL) << 32 | THROTTLED;
-    }
 
     /**
      * Returns one of the constants above. A kind that this version does not know is {@link #FAULT}.

@@ -53,15 +53,4 @@ final class NativeAnswers {
     static long waitMs(long answer) {
         return answer == NativeEngine.FAULT ? 0 : answer;
     }
-
-    /** Returns a wait as a packed {@link Decision}. */
-    static long waitAsDecision(long answer) {
-        if (answer == NativeEngine.FAULT) {
-            return Decision.FAULT;
-        }
-        if (answer == Tollgate.STALE) {
-            return Decision.STALE;
-        }
-        return answer == 0 ? Decision.NEW : Decision.throttled(answer);
-    }
 }

@@ -301,38 +301,6 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Returns the answer of {@link #waitMs} as a packed {@link Decision}: New (at once), Throttled
-     * (after {@link Decision#retryAfterMs}), Stale, or Fault.
-     *
-     * @deprecated It does not wait, despite its name. Use {@link #waitMs}.
-     */
-    @Deprecated
-    public long await(int principal, int ahead, long nowMs) {
-        long handle = openHandle();
-        try {
-            return NativeAnswers.waitAsDecision(unlessClosed(NativeEngine.waitMs(handle, principal, ahead, nowMs)));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
-    }
-
-    /**
-     * Returns the answer of {@link #waitMsFrom} as a packed {@link Decision}, like {@link #await}.
-     *
-     * @deprecated It does not wait, despite its name. Use {@link #waitMsFrom}.
-     */
-    @Deprecated
-    public long awaitFrom(int principal, long source, int ahead, long nowMs) {
-        long handle = openHandle();
-        try {
-            return NativeAnswers.waitAsDecision(
-                    unlessClosed(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs)));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
-    }
-
-    /**
      * Ends an active key, such as a session at its logout. Its place under the key limit is free at
      * once. The quota gets no token back.
      *

@@ -21,10 +21,4 @@ public record TollgateTotals(
         long overflowInterns,
         long evictedLayers,
         long memoryBytes,
-        long timeJumps) {
-    /** An old form, without {@code timeJumps}, which is 0. */
-    public TollgateTotals(
-            TollgateStats stats, long principals, long overflowInterns, long evictedLayers, long memoryBytes) {
-        this(stats, principals, overflowInterns, evictedLayers, memoryBytes, 0);
-    }
-}
+        long timeJumps) {}

@@ -19,7 +19,6 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
 /** The engine's behaviour as Java code sees it. */
-@SuppressWarnings("deprecation") // await must go on working
 class TollgateTest {
     private static final long HOUR = 3_600_000;
 
@@ -71,7 +70,6 @@ class TollgateTest {
             assertEquals(0, gate.waitMs(alice, 9, 0));
             assertEquals(HOUR / 5, gate.waitMs(alice, 11, 0));
             assertEquals(2_000 * HOUR, gate.waitMs(alice, 20_009, 0), "more than 32 bits");
-            assertEquals(Integer.MAX_VALUE, Decision.retryAfterMs(gate.await(alice, 20_009, 0)));
             for (long key = 0; key < 10; key++) {
                 gate.trackFrom(alice, 7, key, 0);
             }
@@ -191,22 +189,22 @@ class TollgateTest {
                     .defaultQuota(3_600, 1.0)
                     .build())) {
                 int alice = gate.intern("alice", 0);
-                assertTrue(Decision.isNew(gate.await(alice, 3, 0)));
+                assertEquals(0, gate.waitMs(alice, 3, 0));
                 for (long pid = 0; pid < 4; pid++) {
-                    assertTrue(Decision.isNew(gate.await(alice, 0, 0)));
+                    assertEquals(0, gate.waitMs(alice, 0, 0));
                     gate.track(alice, pid, 0);
                 }
                 // IDs that came together also leave the window together.
                 long next = limiter == Limiter.WINDOWED ? 4_000 : 1_000;
                 long last = limiter == Limiter.WINDOWED ? 4_000 : 3_000;
-                assertEquals(next, Decision.retryAfterMs(gate.await(alice, 0, 0)));
-                assertEquals(next - 400, Decision.retryAfterMs(gate.await(alice, 0, 400)));
-                assertEquals(last, Decision.retryAfterMs(gate.await(alice, 2, 0)));
-                assertTrue(Decision.isNew(gate.await(alice, 0, next)));
+                assertEquals(next, gate.waitMs(alice, 0, 0));
+                assertEquals(next - 400, gate.waitMs(alice, 0, 400));
+                assertEquals(last, gate.waitMs(alice, 2, 0));
+                assertEquals(0, gate.waitMs(alice, 0, next));
                 assertEquals(0, gate.stats(alice, 0).throttled());
                 assertTrue(Decision.isAdmitted(gate.track(alice, 9, next)));
                 gate.sweep(20_000);
-                assertTrue(Decision.isStale(gate.await(alice, 0, 20_000)));
+                assertEquals(Tollgate.STALE, gate.waitMs(alice, 0, 20_000));
             }
         }
     }
@@ -217,15 +215,15 @@ class TollgateTest {
             int alice = gate.intern("alice", 0);
             assertEquals(List.of(), gate.sources(alice, 0));
             for (long pid = 0; pid < 10; pid++) {
-                assertTrue(Decision.isNew(gate.awaitFrom(alice, -7, 0, 0)));
+                assertEquals(0, gate.waitMsFrom(alice, -7, 0, 0));
                 assertTrue(Decision.isAdmitted(gate.trackFrom(alice, -7, pid, 0)));
             }
             assertTrue(Decision.isThrottled(gate.trackFrom(alice, -7, 10, 0)));
-            int wait = Decision.retryAfterMs(gate.awaitFrom(alice, -7, 0, 0));
-            assertTrue(Decision.isThrottled(gate.awaitFrom(alice, -7, 0, wait / 2)));
-            assertTrue(Decision.isNew(gate.awaitFrom(alice, -7, 0, wait)));
+            long wait = gate.waitMsFrom(alice, -7, 0, 0);
+            assertTrue(gate.waitMsFrom(alice, -7, 0, wait / 2) > 0);
+            assertEquals(0, gate.waitMsFrom(alice, -7, 0, wait));
 
-            assertTrue(Decision.isNew(gate.awaitFrom(alice, 8, 0, 0)));
+            assertEquals(0, gate.waitMsFrom(alice, 8, 0, 0));
             assertTrue(Decision.isAdmitted(gate.trackFrom(alice, 8, 10, 0)));
             List<SourceCount> sources = gate.sources(alice, 0);
             assertEquals(
@@ -234,7 +232,7 @@ class TollgateTest {
 
             gate.sweep(3 * HOUR);
             assertTrue(Decision.isStale(gate.trackFrom(alice, 8, 10, 3 * HOUR)));
-            assertTrue(Decision.isStale(gate.awaitFrom(alice, 8, 0, 3 * HOUR)));
+            assertEquals(Tollgate.STALE, gate.waitMsFrom(alice, 8, 0, 3 * HOUR));
             assertNull(gate.sources(alice, 3 * HOUR));
         }
     }
@@ -347,7 +345,7 @@ class TollgateTest {
             int alice = gate.intern("alice", 0);
             gate.track(alice, 0, 0);
             for (long pid = 1; pid <= 1_000; pid++) {
-                int wait = Decision.retryAfterMs(gate.track(alice, pid, 0));
+                long wait = Decision.retryAfterMs(gate.track(alice, pid, 0));
                 assertTrue(wait >= 1 && wait <= 250, () -> "wait of " + wait);
             }
         }
@@ -417,7 +415,6 @@ class TollgateTest {
                 () -> gate.totals(0),
                 gate::principals,
                 () -> gate.trackFrom(alice, 1, 2, 0),
-                () -> gate.awaitFrom(alice, 1, 0, 0),
                 () -> gate.sources(alice, 0),
                 () -> gate.waitMs(alice, 0, 0),
                 () -> gate.waitMsFrom(alice, 1, 0, 0),
