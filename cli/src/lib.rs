@@ -87,13 +87,8 @@ enum Command {
     },
 }
 
-/// Runs what the command line asks for.
-pub fn run() -> ExitCode {
-    run_with_commit(None)
-}
-
-/// Like [`run`], and `--version` shows the commit of the build.
-pub fn run_with_commit(commit: Option<&str>) -> ExitCode {
+/// Runs what the command line asks for. `--version` shows the commit of the build, if there is one.
+pub fn run(commit: Option<&str>) -> ExitCode {
     let mut parser = Cli::command();
     if let Some(commit) = commit {
         parser = parser.version(&*format!("{} (commit {commit})", env!("CARGO_PKG_VERSION")).leak());
@@ -111,7 +106,7 @@ pub fn run_with_commit(commit: Option<&str>) -> ExitCode {
     let done = match command {
         Command::Size(arguments) => size::run(&arguments).map(|()| Success::Complete),
         Command::Advise(arguments) => advise::run(&arguments),
-        Command::Replay(arguments) => replay::run(arguments),
+        Command::Replay(arguments) => replay::run(&arguments),
         Command::Completions { shell } => completions(shell).map(|()| Success::Complete),
         Command::Man { dir } => manual::run(Cli::command(), dir.as_deref()).map(|()| Success::Complete),
     };

@@ -1,9 +1,7 @@
 //! `tollgate replay`: whom a quota would have throttled.
 
-use std::fmt::Display;
 use std::io::{self, IsTerminal};
 use std::path::PathBuf;
-use std::str::FromStr;
 
 use clap::Args;
 use serde::Serialize;
@@ -51,9 +49,6 @@ pub struct Arguments {
     /// Fraction of a window's quota that may come at once: 0 (evenly spaced) to 1 (all of it)
     #[arg(long, default_value = "1")]
     burst: Vec<f64>,
-    /// Old form of repeated options, such as layers=4,8 for --layers 4 --layers 8
-    #[arg(long, hide = true, value_name = "OPTION=VALUES", num_args = 1..)]
-    compare: Vec<String>,
     /// Fraction of new producer IDs that may be mistaken for known ones, and so pass uncharged
     #[arg(long, default_value_t = 0.001)]
     false_positive_rate: f64,
@@ -98,28 +93,6 @@ struct Answer {
 }
 
 impl Arguments {
-    /// Puts the values of `--compare` in place of the options that they are for.
-    fn take_compared(&mut self) -> Result<(), String> {
-        fn each<T>(values: &str, parse: impl Fn(&str) -> Result<T, String>) -> Result<Vec<T>, String> {
-            values.split(',').map(|value| parse(value.trim())).collect()
-        }
-        fn number<T: FromStr<Err: Display>>(text: &str) -> Result<T, String> {
-            text.parse().map_err(|e| format!("'{text}': {e}"))
-        }
-        for compared in std::mem::take(&mut self.compare) {
-            let (option, values) = compared.split_once('=').unwrap_or((&compared, ""));
-            let taken = match option.trim() {
-                "rate" => each(values, rate_or_none).map(|rates| self.rate = rates),
-                "window" => each(values, milliseconds).map(|windows| self.window = windows),
-                "layers" => each(values, number).map(|layers| self.layers = layers),
-                "burst" => each(values, number).map(|bursts| self.burst = bursts),
-                _ => Err("must be such as layers=4,8; options are rate, window, layers and burst".to_owned()),
-            };
-            taken.map_err(|message| format!("--compare {compared}: {message}"))?;
-        }
-        Ok(())
-    }
-
     fn settings(&self) -> Vec<Setting> {
         let mut settings = Vec::new();
         for &rate_per_hour in &self.rate {
@@ -142,9 +115,7 @@ impl Arguments {
     }
 }
 
-pub fn run(mut arguments: Arguments) -> Result<Success, String> {
-    arguments.take_compared()?;
-    let arguments = &arguments;
+pub fn run(arguments: &Arguments) -> Result<Success, String> {
     let mut simulation = Simulation::new(&arguments.settings(), arguments.expiration, MOST_PRINCIPALS)?;
     simulation.limit((arguments.memory as usize) << 20);
     arguments.html.as_deref().map_or(Ok(()), output::check_writable)?;

@@ -24,8 +24,6 @@ pub mod transaction_log;
 
 pub use batch::{BatchHeader, HEADER_BYTES};
 pub use directory::{LogDirectory, PartitionFiles};
-/// Deprecated: use [`producer_snapshot`].
-pub use producer_snapshot as snapshot;
 pub use segment::{Item, Segment};
 pub use source::Source;
 
