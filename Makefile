@@ -45,7 +45,7 @@ ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust tes
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 # Parts that no level names, for help-all.
-SINGLE_PARTS := test-c soak bench-java rates dispatch
+SINGLE_PARTS := test-c soak bench-java rates
 
 # The parts that `make check AREA=NAME` runs, in the same three lanes.
 AREAS := engine library agent heap clients release bench
@@ -461,6 +461,3 @@ test-kafka-suite: engine-jni reports ## docs/measurements.md: Kafka's own tests 
 rates: engine-jni
 	$(CARGO_TEST) --features jni --test engine -- rates:: vectors::
 	$(MAVEN_TEST) verify -pl engine -Dtest=KafkaRateTest,KafkaTokenBucketTest -Dit.test=none
-
-dispatch:
-	$(CARGO_TEST) --features jni --test engine -- vectors::

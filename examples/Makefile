@@ -12,7 +12,7 @@ CXXFLAGS ?= -O2
 # Links a program again when the library was rebuilt.
 LIBRARY := $(filter %.a,$(TOLLGATE_LIBS))
 
-C_PROGRAMS := $(addprefix $(OUT)/,login-c readme series sources restart sizing rates login_guard)
+C_PROGRAMS := $(addprefix $(OUT)/,login-c series sources restart sizing rates login_guard)
 
 CXX_PROGRAMS := $(addprefix $(OUT)/,login series-cpp restart-cpp gateway load)
 
@@ -20,8 +20,6 @@ CXX_PROGRAMS := $(addprefix $(OUT)/,login series-cpp restart-cpp gateway load)
 all: $(C_PROGRAMS) $(CXX_PROGRAMS)
 
 $(OUT)/login-c: c/login.c
-# readme.c is the released name of login.c, and a link to it.
-$(OUT)/readme: c/readme.c
 $(OUT)/series: c/series.c
 $(OUT)/sources: c/sources.c
 $(OUT)/restart: c/restart.c

@@ -81,8 +81,8 @@ fn smoke_with_the_shared_library() {
 }
 
 #[test]
-fn the_login_example_works_under_its_released_name() {
-    let printed = compile_and_run("examples/c/readme.c", "c99", Link::Static);
+fn the_login_example_works() {
+    let printed = compile_and_run("examples/c/login.c", "c99", Link::Static);
     let lines: Vec<_> = printed.lines().collect();
     assert_eq!(lines[..2], ["welcome", "welcome"], "the second is the same device");
     let wait: u32 = lines[2]
