@@ -129,7 +129,6 @@ tests:
           - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="full"}', value: 1 }
           - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="flood"}', value: 1 }
 
-  # These brokers report nothing packed, like an agent from before packing.
   - name: the budget of a heap of 1 GB
     interval: 1m
     input_series:
@@ -137,7 +136,9 @@ tests:
       - { series: 'tollgate_mode{job="kafka", instance="absorbs", mode="enforce"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="absorbs"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="absorbs"}', values: '0+11000000x20 240000000x39' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="absorbs"}', values: '0x60' }
       - { series: 'tollgate_heap_step{job="kafka", instance="absorbs"}', values: '0x20 1x19 0x19' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="absorbs"}', values: '0x20 1x19 0x19' }
       - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="absorbs"}', values: '-1x20 1320x39' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="absorbs"}', values: '0+25000x20 545000x39' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="absorbs", area="heap"}', values: '1000000000x60' }
@@ -145,47 +146,60 @@ tests:
       - { series: 'tollgate_mode{job="kafka", instance="refuses", mode="enforce"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="refuses"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="refuses"}', values: '506000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="refuses"}', values: '0x60' }
       - { series: 'tollgate_heap_step{job="kafka", instance="refuses"}', values: '2x24 0x35' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="refuses"}', values: '2x24 0x35' }
       - { series: 'tollgate_heap_refused_requests_total{job="kafka", instance="refuses"}', values: '0+100x10 1000x49' }
+      - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="refuses"}', values: '0+100x10 1000x49' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="refuses"}', values: '1150000x60' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="refuses", area="heap"}', values: '1000000000x60' }
       # It forgot entries at its start, before the first scrape.
       - { series: 'tollgate_mode{job="kafka", instance="started", mode="enforce"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="started"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="started"}', values: '550000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="started"}', values: '0x60' }
       - { series: 'tollgate_heap_step{job="kafka", instance="started"}', values: '3x14 0x45' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="started"}', values: '3x14 0x45' }
       - { series: 'tollgate_forgotten_early_entries_total{job="kafka", instance="started"}', values: '500000x60' }
       # Its last resort began and ended between two scrapes.
       - { series: 'tollgate_mode{job="kafka", instance="follower", mode="enforce"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="follower"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="follower"}', values: '550000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="follower"}', values: '0x60' }
       - { series: 'tollgate_heap_step{job="kafka", instance="follower"}', values: '0x60' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="follower"}', values: '0x60' }
       - { series: 'tollgate_forgotten_early_entries_total{job="kafka", instance="follower"}', values: '0x20 9000x39' }
       # Open transactions are never forgotten.
       - { series: 'tollgate_mode{job="kafka", instance="transactions", mode="enforce"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="transactions"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="transactions"}', values: '704000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="transactions"}', values: '0x60' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="transactions"}', values: '1600000x60' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="transactions", area="heap"}', values: '1000000000x60' }
       # Its budget is off.
       - { series: 'tollgate_mode{job="kafka", instance="off", mode="enforce"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="off"}', values: '0x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="off"}', values: '0x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="off"}', values: '0x60' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="off"}', values: '0+10000x60' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="off", area="heap"}', values: '1000000000x60' }
       # In mode observe, nothing is refused or forgotten.
       - { series: 'tollgate_mode{job="kafka", instance="observed", mode="observe"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="observed"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="observed"}', values: '600000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="observed"}', values: '0x60' }
       - { series: 'tollgate_heap_step{job="kafka", instance="observed"}', values: '1x20 3x39' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="observed"}', values: '0x60' }
       - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="observed"}', values: '900x60' }
       - { series: 'tollgate_heap_refused_requests_total{job="kafka", instance="observed"}', values: '0+100x60' }
+      - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="observed"}', values: '0x60' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="observed"}', values: '1363000x60' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="observed", area="heap"}', values: '1000000000x60' }
       # Below the budget, the mode makes no difference.
       - { series: 'tollgate_mode{job="kafka", instance="observed-calm", mode="observe"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="observed-calm"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="observed-calm"}', values: '1000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="observed-calm"}', values: '0x60' }
     promql_expr_test:
       - expr: 'max by (alertname, instance, severity) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
         eval_time: 1h
@@ -227,7 +241,9 @@ tests:
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="beyond"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="beyond"}', values: '655000000x60' }
       - { series: 'tollgate_heap_step{job="kafka", instance="beyond"}', values: '3x60' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="beyond"}', values: '0x60' }
       - { series: 'tollgate_heap_refused_requests_total{job="kafka", instance="beyond"}', values: '0+100x60' }
+      - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="beyond"}', values: '0x60' }
       - { series: 'tollgate_packed_entries{job="kafka", instance="beyond"}', values: '128000000x60' }
       - { series: 'tollgate_packed_bytes{job="kafka", instance="beyond"}', values: '640000000x60' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="beyond"}', values: '128035000x60' }
@@ -277,6 +293,7 @@ tests:
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="last"}', values: '124000000+1000x60' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="last", area="heap"}', values: '1000000000x60' }
       - { series: 'tollgate_heap_step{job="kafka", instance="last"}', values: '3x60' }
+      - { series: 'tollgate_heap_step_taken{job="kafka", instance="last"}', values: '3x60' }
       # Its budget was switched off after it had packed. The state is small, and grows slowly.
       - { series: 'tollgate_mode{job="kafka", instance="off", mode="enforce"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="off"}', values: '0x60' }

@@ -16,10 +16,13 @@ final class Crowd {
             tollgate_heap_limit_percent 5
             tollgate_heap_budget_bytes 250000000
             tollgate_heap_used_bytes 10000000
+            tollgate_packed_bytes 0
             tollgate_heap_step_taken 0
             tollgate_heap_next_step_seconds -1
             tollgate_heap_refused_requests_total 0
+            tollgate_refused_for_heap_requests_total 0
             tollgate_throttled_requests_total 0
+            tollgate_refused_for_quota_requests_total 0
             tollgate_admitted_producer_ids_total 0 1
             tollgate_faults_total 0
             tollgate_refused_quotas 0

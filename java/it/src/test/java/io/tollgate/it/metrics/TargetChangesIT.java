@@ -53,6 +53,7 @@ class TargetChangesIT {
             tollgate_heap_refused_requests_total 0 10
             tollgate_refused_for_heap_requests_total 0 10
             tollgate_throttled_requests_total 0 2
+            tollgate_refused_for_quota_requests_total 0 2
             tollgate_admitted_producer_ids_total 0 100
             tollgate_user_throttled_requests_total{user="alice"} 0
             tollgate_user_admitted_producer_ids_total{user="alice"} 0 100

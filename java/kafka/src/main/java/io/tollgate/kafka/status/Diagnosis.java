@@ -70,7 +70,7 @@ final class Diagnosis {
                             + " Then run this command again.");
             return;
         }
-        Step taken = Step.of(reading.stepTaken());
+        Step taken = Step.of(reading.count("HeapStepTaken"));
         Step due = enforces ? null : Step.of(reading.count("HeapStep"));
         boolean wouldPack = mode.equals("observe") && reading.count("HeapUsedBytes") > reading.count("HeapBudgetBytes");
         if (taken != null) {
@@ -97,7 +97,7 @@ final class Diagnosis {
     }
 
     private boolean isAtLimit() {
-        return reading.isOfOlderAgent() || reading.count("HeapLimitPercent") >= AT_LIMIT_PERCENT;
+        return reading.count("HeapLimitPercent") >= AT_LIMIT_PERCENT;
     }
 
     private void checkTaken(Step step) {
@@ -138,7 +138,7 @@ final class Diagnosis {
     private void checkQuotas() {
         int users = reading.usersAtQuota();
         String whom = users + (users == 1 ? " user" : " users") + " by quota";
-        if (users > 0 && enforces && !Long.valueOf(0).equals(reading.number("RefusedForQuota"))) {
+        if (users > 0 && enforces && reading.count("RefusedForQuota") > 0) {
             now.add("throttles " + whom);
             advise(Health.WARNING, "Search server.log for 'Tollgate throttled user'.");
         } else if (users > 0 && !mode.equals("off")) {
@@ -156,10 +156,6 @@ final class Diagnosis {
         // The count is since the startup, so one error would fail a health check for months.
         if (reading.count("Faults") > 0) {
             advise(Health.OK, "Report the 'Tollgate internal error' in server.log.");
-        }
-        if (reading.isOfOlderAgent()) {
-            now.add("older agent");
-            advise(Health.WARNING, "Upgrade the agent to see the gauge, the topic and the client.");
         }
     }
 

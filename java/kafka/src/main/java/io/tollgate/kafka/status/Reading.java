@@ -12,7 +12,7 @@ import javax.management.Query;
 import javax.management.QueryExp;
 
 /**
- * The attributes of one broker's MBean. An older agent may lack any of them.
+ * The attributes of one broker's MBean.
  *
  * @param usersAtQuota users who have been throttled, and have no token now
  */
@@ -39,10 +39,16 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
         "HeapFix"
     };
 
-    static Reading of(MBeanServerConnection server, ObjectName broker) throws IOException, JMException {
+    /** Without these attributes, a broker in trouble would look healthy. */
+    private static final List<String> NEEDED = List.of("HeapLimitPercent", "HeapStepTaken");
+
+    static Reading of(MBeanServerConnection server, ObjectName broker) throws IOException, JMException, Unreachable {
         Map<String, Object> attributes = new HashMap<>();
         for (Attribute attribute : server.getAttributes(broker, NAMES).asList()) {
             attributes.put(attribute.getName(), attribute.getValue());
+        }
+        if (!attributes.keySet().containsAll(NEEDED)) {
+            throw new Unreachable("its agent has other attributes", "Run this command with the broker's own jar.");
         }
         QueryExp isAtQuota = Query.and(
                 Query.lt(Query.attr("Tokens"), Query.value(1.0)), Query.gt(Query.attr("Throttled"), Query.value(0)));
@@ -64,19 +70,6 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
     long count(String name) {
         Long number = number(name);
         return number == null ? 0 : number;
-    }
-
-    boolean isOfOlderAgent() {
-        return number("HeapLimitPercent") == null;
-    }
-
-    /** An older agent has one attribute for what it did and what it would do. */
-    long stepTaken() {
-        Long taken = number("HeapStepTaken");
-        if (taken != null) {
-            return taken;
-        }
-        return "enforce".equals(text("Mode")) ? count("HeapStep") : 0;
     }
 
     boolean isBudgetOn() {

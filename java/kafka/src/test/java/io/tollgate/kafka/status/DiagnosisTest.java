@@ -32,8 +32,6 @@ class DiagnosisTest {
             HeapBudgetBytes=0                         | WARNING  | does not bound the heap        | heap.share
             PartsOffNames=engine                      | WARNING  | watches                        | ERROR Tollgate
             Faults=1                                  | OK       | watches                        | internal error
-            HeapLimitPercent=                         | WARNING  | watches; older agent           | Upgrade
-            HeapLimitPercent= HeapFix= HeapStep=2     | CRITICAL | refuses new producers; older agent | WARN Tollgate
             """)
     void each_state_has_its_health_and_action(String changes, Health health, String now, String next) {
         Row row = Diagnosis.of("b", new Reading(FakeBean.attributes(changes), 0));

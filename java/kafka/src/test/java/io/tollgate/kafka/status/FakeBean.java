@@ -19,7 +19,8 @@ record FakeBean(Function<String, Object> values) implements DynamicMBean {
     static Map<String, Object> attributes(String changes) {
         Map<String, Object> attributes = new HashMap<>(Map.of("HeapFix", "Reuse the producer"));
         String healthy = "Version=1.2.3 Mode=enforce PartsOffNames=none HeapLimitPercent=4 HeapStep=0"
-                + " HeapNextStepSeconds=-1 HeapBudgetBytes=1000 HeapUsedBytes=100 HeapTopTopic=orders ";
+                + " HeapNextStepSeconds=-1 HeapBudgetBytes=1000 HeapUsedBytes=100 HeapTopTopic=orders"
+                + " RefusedForQuota=1 ";
         for (String change : (healthy + changes).split(" ")) {
             String[] parts = change.split("=");
             if (parts.length == 1) {
@@ -28,6 +29,9 @@ record FakeBean(Function<String, Object> values) implements DynamicMBean {
                 attributes.put(parts[0], parts[1].matches("-?\\d+") ? Long.valueOf(parts[1]) : parts[1]);
             }
         }
+        // In mode enforce, the agent takes each step that is due.
+        attributes.putIfAbsent(
+                "HeapStepTaken", "enforce".equals(attributes.get("Mode")) ? attributes.get("HeapStep") : 0L);
         return attributes;
     }
 

@@ -204,9 +204,9 @@ class StatusCommandTest {
     }
 
     @Test
-    void an_agent_with_hardly_any_attributes_is_called_older() throws Exception {
+    void an_agent_with_hardly_any_attributes_is_never_ok() throws Exception {
         Run.status(serve(Map.of("", new FakeBean(Map.of("Mode", "enforce")::get))))
-                .assertSays(1, "warning - enforce - -", "older agent", "Upgrade");
+                .assertSays(3, "has other attributes", "own jar");
     }
 
     @Test
