@@ -76,15 +76,12 @@ pub mod ffi;
 mod jni;
 
 pub use config::{Config, ConfigBuilder};
-pub use decision::{
-    Decision, Refusal, Touch, KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STALE, KIND_THROTTLED,
-};
+pub use decision::{Decision, Refusal, Touch};
 pub use engine::{Engine, FilterSize, Pinned, PrincipalId};
 pub use error::ConfigError;
 pub use filter::{LayeredBloomFilter, LayeredBloomFilterBuilder};
 pub use key::{AsKey, Key, ToKey};
 pub use limiter::{KeyLimiter, KeyLimiterBuilder, Reason, Refused, TenantUsage};
 pub use quota::{Limiter, Quota, SourceCount};
-pub use rate::DispatchEstimator;
 pub use snapshot::{Restored, SnapshotError};
 pub use stats::{Stats, Swept, Totals};

@@ -2,7 +2,7 @@
 
 use super::boundary::{call_or, catch_panic, drop_raw, write_c_str, write_output};
 use super::status::{attempt, tollgate_status};
-use crate::DispatchEstimator;
+use crate::rate::DispatchEstimator;
 use std::os::raw::c_char;
 use std::ptr;
 

@@ -2,8 +2,8 @@
 
 use super::boundary::{borrow, borrow_slice, borrow_str, call_or, catch_panic, drop_raw, write_output};
 use super::config::tollgate_config;
+use super::packed::KIND_FAULT;
 use super::status::{attempt, tollgate_status};
-use crate::decision::{KIND_ADMITTED, KIND_FAULT, KIND_KNOWN, KIND_NEW, KIND_STALE, KIND_THROTTLED};
 use crate::{Engine, PrincipalId, Refusal};
 use std::os::raw::{c_char, c_void};
 
@@ -52,16 +52,7 @@ pub enum tollgate_reason {
     Overflow = 4,
 }
 
-// The header has the same numbers as src/decision.rs.
-const _: () = {
-    assert!(tollgate_kind::Known as u64 == KIND_KNOWN);
-    assert!(tollgate_kind::Admitted as u64 == KIND_ADMITTED);
-    assert!(tollgate_kind::Throttled as u64 == KIND_THROTTLED);
-    assert!(tollgate_kind::Stale as u64 == KIND_STALE);
-    assert!(tollgate_kind::New as u64 == KIND_NEW);
-    assert!(tollgate_kind::Fault as u64 == KIND_FAULT);
-    assert!(TOLLGATE_PRINCIPAL_OVERFLOW == PrincipalId::OVERFLOW.raw());
-};
+const _: () = assert!(TOLLGATE_PRINCIPAL_OVERFLOW == PrincipalId::OVERFLOW.raw());
 
 /// The header has this function inline. This one is for languages that read no header, such as
 /// Python's ctypes.

@@ -2,8 +2,8 @@
 
 use super::boundary::{borrow_output_slice, borrow_slice, is_valid_length};
 use super::engine::tollgate_engine;
+use super::packed::KIND_FAULT;
 use super::status::{attempt, tollgate_status};
-use crate::decision::KIND_FAULT;
 use crate::{Decision, Engine, PrincipalId};
 use std::mem::MaybeUninit;
 

@@ -31,6 +31,7 @@ mod limiter;
 mod limiter_config;
 mod limiter_snapshot;
 mod many;
+pub(crate) mod packed;
 mod principals;
 mod quota;
 mod saved;

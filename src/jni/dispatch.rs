@@ -3,7 +3,7 @@
 use super::boundary::{
     call_no_throw, call_with_env, drop_handle, into_handle, to_amount, try_borrow_handle, Unused,
 };
-use crate::DispatchEstimator;
+use crate::rate::DispatchEstimator;
 use jni::objects::{JClass, JString};
 use jni::sys::{jboolean, jdouble, jint, jlong};
 use jni::EnvUnowned;

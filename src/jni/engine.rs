@@ -5,7 +5,7 @@ use super::boundary::{
     FAULT, STALE,
 };
 use super::closable::{engine_into_handle, if_open, open, Closable};
-use crate::decision::KIND_FAULT;
+use crate::ffi::packed::KIND_FAULT;
 use crate::{Config, Engine, PrincipalId};
 use jni::objects::{JByteArray, JClass, JObject, JObjectArray, JString};
 use jni::sys::{jboolean, jint, jlong};

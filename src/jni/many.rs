@@ -6,8 +6,8 @@
 use super::boundary::{call_with_env, to_time_ms, JavaException};
 use super::closable::open;
 use super::engine::principal;
-use crate::decision::KIND_FAULT;
 use crate::ffi::boundary::catch_panic;
+use crate::ffi::packed::KIND_FAULT;
 use crate::{Decision, Engine};
 use jni::objects::{JClass, JLongArray};
 use jni::sys::{jint, jlong};

@@ -47,7 +47,7 @@ const ROUNDING_TOLERANCE: f64 = 1e-9;
 ///
 /// # Examples
 /// ```
-/// use tollgate::DispatchEstimator;
+/// use tollgate::rate::DispatchEstimator;
 ///
 /// let estimator = DispatchEstimator::new(true);
 /// assert_eq!(estimator.entries_to_read(1000, 500), 500);
@@ -130,7 +130,7 @@ impl DispatchEstimator {
     ///
     /// # Examples
     /// ```
-    /// let estimator = tollgate::DispatchEstimator::new(false);
+    /// let estimator = tollgate::rate::DispatchEstimator::new(false);
     /// assert_eq!(estimator.to_json(), r#"{"avgMessagesPerEntry":null,"precise":false}"#);
     /// estimator.record_push(25, 2);
     /// assert_eq!(estimator.to_json(), r#"{"avgMessagesPerEntry":12.5,"precise":false}"#);

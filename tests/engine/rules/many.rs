@@ -54,7 +54,7 @@ fn configs() -> Vec<ConfigBuilder> {
 
 /// Gives the same random requests to two engines, and compares all that they say.
 fn compare_with_single_calls(way: Way) {
-    let mut kinds = [0; 4];
+    let mut kinds = std::collections::HashMap::new();
     let mut evicted_layers = 0;
     for (round, config) in (0..).zip(configs()) {
         let engines = [engine(config.clone()), engine(config)];
@@ -74,7 +74,9 @@ fn compare_with_single_calls(way: Way) {
             let source = Some(random.below(200)).filter(|source| source % 2 == 0);
             let expected = ONE_BY_ONE(&engines[0], ids[user], source, &keys, now);
             assert_eq!(way(&engines[1], ids[user], source, &keys, now), expected, "{round}, {request}");
-            expected.iter().for_each(|decision| kinds[decision.pack() as u8 as usize] += 1);
+            for decision in &expected {
+                *kinds.entry(std::mem::discriminant(decision)).or_insert(0) += 1;
+            }
             // No keys are a call, too.
             ids[user] = engines.each_ref().map(|engine| engine.intern(["a", "b", "c"][user], now))[0];
             engines.iter().for_each(|engine| _ = engine.touch(ids[user], u64::MAX, now));
@@ -84,7 +86,8 @@ fn compare_with_single_calls(way: Way) {
         assert!(engines[0].snapshot(now) == engines[1].snapshot(now), "{round}: the snapshots differ");
         evicted_layers += engines[0].totals(now).evicted_layers;
     }
-    assert!(kinds.iter().all(|&count| count > 100) && evicted_layers > 0, "{kinds:?}, {evicted_layers}");
+    assert!(kinds.len() == 4 && kinds.values().all(|&count| count > 100), "{kinds:?}");
+    assert!(evicted_layers > 0);
 }
 
 #[test]

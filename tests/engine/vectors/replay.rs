@@ -1,8 +1,8 @@
 //! Runs the real implementation through a case.
 
 use serde_json::Value;
-use tollgate::rate::{Charge, Gcra, Policy, Refill, TokenBucket, WindowedRate};
-use tollgate::{Config, Decision, DispatchEstimator, Engine, Limiter, Quota};
+use tollgate::rate::{Charge, DispatchEstimator, Gcra, Policy, Refill, TokenBucket, WindowedRate};
+use tollgate::{Config, Decision, Engine, Limiter, Quota};
 
 fn number(value: &Value, field: &str) -> u64 {
     value[field].as_u64().unwrap_or_else(|| panic!("{field} in {value}"))
