@@ -85,6 +85,7 @@ const OLDEST_VERSION: u32 = 2;
 
 /// Why the bytes of a snapshot were refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum SnapshotError {
     /// The bytes are too few, or do not begin like a snapshot.
     NotASnapshot,
@@ -116,6 +117,7 @@ impl std::error::Error for SnapshotError {}
 
 /// What [`Engine::restore`](crate::Engine::restore) kept, and what it left out.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Restored {
     /// Principals that were restored.
     pub principals: u64,

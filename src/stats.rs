@@ -1,7 +1,4 @@
 //! What an operator can read about one principal, and about all of them.
-//!
-//! These structs never get another field, because programs may take them apart. A new statistic is
-//! a method of [`Engine`](crate::Engine).
 
 // scripts/generate copies the comments on the fields of Stats and Totals to C, C++ and Java.
 // Kafka's operators get only the first paragraph, with "user" for principal and "producer ID" for
@@ -9,6 +6,7 @@
 
 /// The counters and gauges of one principal, or in [`Totals`] of all together.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[non_exhaustive]
 pub struct Stats {
     /// Calls whose key was used within the window.
     ///
@@ -61,6 +59,7 @@ pub struct Stats {
 
 /// The counters and gauges of a whole engine.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
+#[non_exhaustive]
 pub struct Totals {
     /// Sums over all principals. The counters include dropped ones.
     pub stats: Stats,
@@ -86,6 +85,7 @@ pub struct Totals {
 
 /// What [`Engine::sweep`](crate::Engine::sweep) dropped.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Swept {
     /// Principals that had no call for a window, and whose quota was full again.
     pub principals: u32,

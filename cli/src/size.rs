@@ -133,6 +133,7 @@ impl Costs {
             layers: layers_held,
             bytes,
             false_positive_rate,
+            ..
         } = config.size_of_filter(recorded);
         let kept_hours = (load.expiration_ms as f64 + EXPIRATION_CHECK_MS) / HOUR_MS;
         // A follower also keeps what its leaders admitted.

@@ -12,6 +12,7 @@ use crate::ring::shape::{rate_of_load, Sizing};
 /// A principal needs no filter for its first 64 keys, so this size applies only beyond that.
 /// [`Stats`](crate::Stats) say what an engine really uses.
 #[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
 pub struct FilterSize {
     /// The capacity of one layer, in keys. It is at least the `keys` that were passed to
     /// `size_of_filter`, divided by `Config::layers`.

@@ -26,9 +26,8 @@ use xxhash_rust::xxh3::xxh3_64;
 pub(super) const MAGIC: &[u8; 8] = b"TGFILTER";
 /// The version of the filter's own header.
 const VERSION: u32 = 1;
-/// The version of the engine's format that a filter writes and reads. It is not the latest version,
-/// so that older releases can read a filter's snapshot. The later versions add nothing that a
-/// filter uses.
+/// The version of the engine's format that follows the header in version 1. The later versions add
+/// nothing that a filter uses.
 const SNAPSHOT_VERSION: u32 = 5;
 /// The two numbers that stand for an empty hash table of keys in the engine's format: the lengths
 /// of its lists of periods and of pages. An engine's principal may have such a table, but a filter

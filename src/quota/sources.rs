@@ -30,6 +30,7 @@ const FREE: u128 = u128::MAX;
 
 /// The number of new keys that one source, such as an IP address, has added recently.
 #[derive(Clone, Copy, Debug, PartialEq)]
+#[non_exhaustive]
 pub struct SourceCount {
     /// The number that identifies the source, as passed to
     /// [`Engine::track_from`](crate::Engine::track_from).
