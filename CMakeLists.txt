@@ -18,7 +18,7 @@ tollgate_system_libraries(${target} system_libraries)
 set(built "${PROJECT_BINARY_DIR}/cargo/${target}/release")
 set(lib "${PROJECT_BINARY_DIR}/lib")
 set(environment "CARGO=${Tollgate_CARGO}" "RUSTC=${Tollgate_RUSTC}")
-set(build "${Tollgate_CARGO}" rustc --locked --release -p tollgate --lib --crate-type cdylib,staticlib
+set(build "${Tollgate_CARGO}" rustc --locked --release -p tollgate --lib --features ffi --crate-type cdylib,staticlib
   --target ${target} --target-dir "${PROJECT_BINARY_DIR}/cargo")
 if(CMAKE_CROSSCOMPILING AND NOT MSVC)
   string(MAKE_C_IDENTIFIER "CARGO_TARGET_${target}_LINKER" linker_variable)

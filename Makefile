@@ -158,7 +158,7 @@ $(PORTABLE_JAR): $(shell find src java -name target -prune -o -type f -print) Ca
 	install -D -m 644 target/native/$(@F) $@
 
 engine-jni:
-	$(CARGO) build --locked --release -p tollgate --features jni --target-dir target/jni
+	$(CARGO) rustc --locked --release -p tollgate --lib --crate-type cdylib --features jni --target-dir target/jni
 
 # Leaves out the benchmarks, which no other target needs.
 java: engine-jni
@@ -196,6 +196,7 @@ always:
 lint:
 	$(CARGO) fmt --all --check
 	$(CARGO) clippy --locked --workspace --lib --bins --tests --examples --features jni -- -D warnings
+	$(CARGO) clippy --locked -p tollgate --lib --tests -- -D warnings
 	$(CARGO) metadata --locked --format-version 1 --manifest-path fuzz/Cargo.toml > /dev/null
 	scripts/format-java --check
 	scripts/check-links

@@ -70,7 +70,7 @@ mod ring;
 #[cfg(all(test, not(tollgate_loom)))]
 mod tests;
 
-#[cfg(not(tollgate_loom))]
+#[cfg(all(feature = "ffi", not(tollgate_loom)))]
 pub mod ffi;
 #[cfg(all(feature = "jni", not(tollgate_loom)))]
 mod jni;

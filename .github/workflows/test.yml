@@ -60,4 +60,4 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - run: >-
-          cargo test --locked -p tollgate --lib --test engine -- --skip corpus:: --skip flood:: --skip false_positives::
+          cargo test --locked -p tollgate --features ffi --lib --test engine -- --skip corpus:: --skip flood:: --skip false_positives::

@@ -118,7 +118,7 @@
                 <property environment="env" />
                 <property name="env.CARGO" value="cargo" />
                 <exec executable="${env.CARGO}" dir="${tollgate.root}" failonerror="true">
-                  <arg line="build --quiet --locked --release -p tollgate --features jni --target-dir target/jni" />
+                  <arg line="rustc --quiet --locked --release -p tollgate --lib --crate-type cdylib --features jni --target-dir target/jni" />
                 </exec>
                 <java classname="io.tollgate.NativePlatform" classpath="${project.build.outputDirectory}" fork="true"
                       failonerror="true" outputproperty="native.resource" errorproperty="native.errors" />

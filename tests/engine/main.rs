@@ -1,6 +1,7 @@
 //! The engine through its public calls. It is one program, because each further one would compile
 //! the same generic code again.
 
+#[cfg(feature = "ffi")]
 mod corpus;
 mod false_positives;
 mod flood;

@@ -22,8 +22,8 @@ pub fn library() -> &'static Path {
         let target = scratch("c-abi");
         run(Command::new(env!("CARGO"))
             .current_dir(root())
-            .args(["build", "--quiet", "--locked", "-p", "tollgate", "--lib", "--features", "inject-panics"])
-            .arg("--target-dir")
+            .args(["rustc", "--quiet", "--locked", "-p", "tollgate", "--lib", "--features", "inject-panics"])
+            .args(["--crate-type", "rlib,cdylib,staticlib", "--target-dir"])
             .arg(&target));
         target.join("debug")
     })
