@@ -5,8 +5,8 @@ use crate::ConfigError;
 use std::fmt::Display;
 use std::os::raw::c_char;
 
-/// The version of the ABI that this header describes. Later releases only add functions, so
-/// compiled programs go on working with them, and this number stays.
+/// The version of the ABI that this header describes. It ends the library's soname. A release that
+/// breaks compiled programs raises it.
 pub const TOLLGATE_ABI_VERSION: u32 = 2;
 
 /// The result of a call that can fail. Numbers are never reused.
