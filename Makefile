@@ -96,6 +96,7 @@ test-all: ## All tests, for a release: takes hours, and resumes
 
 test-compat: build lib broker-jars ## The released manual's programs and commands work, and stored files open
 	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni --test stored
+	$(CARGO_TEST) --exclude tollgate-loom-tests --features jni --lib -- a_stored_file
 	$(MAVEN_TEST) test -am -pl kafka $(ANY_TESTS) -Dtest=StoredFilesTest,IdleFileTest
 	tests/compat/run
 

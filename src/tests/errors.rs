@@ -28,9 +28,9 @@ fn a_restore_blames_a_wrong_setting_and_not_the_file() {
     let filter = LayeredBloomFilter::builder(0, WINDOW, 0.01);
     let limiter = KeyLimiter::builder().key_limit(1).max_tenants(0);
     for (error, field) in [
-        (filter.clone().restore(include_bytes!("filter-1.snapshot")).unwrap_err(), "expected_keys"),
+        (filter.clone().restore(super::STORED_FILTER).unwrap_err(), "expected_keys"),
         (filter.restore_file(&missing).unwrap_err(), "expected_keys"),
-        (limiter.clone().restore(include_bytes!("limiter-5.snapshot")).unwrap_err(), "max_tenants"),
+        (limiter.clone().restore(super::STORED_LIMITER).unwrap_err(), "max_tenants"),
         (limiter.restore_file(&missing).unwrap_err(), "max_tenants"),
     ] {
         assert_eq!(error.kind(), ErrorKind::InvalidInput);

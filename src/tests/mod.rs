@@ -25,6 +25,8 @@ use std::time::Duration;
 
 const WINDOW_MS: u64 = 3_600_000;
 const WINDOW: Duration = Duration::from_millis(WINDOW_MS);
+const STORED_FILTER: &[u8] = include_bytes!("../../tests/compat/filter-1/908509d0-filter.tollgate");
+const STORED_LIMITER: &[u8] = include_bytes!("../../tests/compat/snapshot-5/5af77db7-limiter.tollgate");
 /// No key stays for so long.
 const LONGEST_MS: u64 = WINDOW_MS / 3 * 4;
 

@@ -70,7 +70,7 @@ fn a_stored_file_keeps_its_tenants_and_keys() {
     let settings = builder(&TestClock::default()).key_limit(71);
     let long = "x".repeat(65);
     let tenants = [Key::Text("acme"), Key::Integer(u64::MAX), Key::Text(&long), Key::Bytes(b"\xff")];
-    let limiter = settings.restore(include_bytes!("limiter-5.snapshot")).unwrap();
+    let limiter = settings.restore(super::STORED_LIMITER).unwrap();
     for tenant in tenants {
         assert_eq!(reason(&limiter, tenant, 70), Some(Reason::KeyLimit), "{tenant:?}");
         assert!((0..70).all(|key| limiter.forget(tenant, key)) && limiter.forget(tenant, "phone"));

@@ -87,7 +87,7 @@ fn a_file_of_the_other_type_is_named_and_kept() {
     assert_eq!(error.to_string(), "this is a snapshot of a LayeredBloomFilter, not of a KeyLimiter");
     assert!(of_filter.clone().restore_file(&path).unwrap().contains("order"));
 
-    let saved = include_bytes!("limiter-5.snapshot");
+    let saved = super::STORED_LIMITER;
     fs::write(&path, saved).unwrap();
     let error = of_filter.restore_file(&path).unwrap_err();
     assert_eq!(error.kind(), ErrorKind::InvalidData);
@@ -104,7 +104,7 @@ fn a_file_of_the_other_type_is_named_and_kept() {
 #[test]
 fn a_stored_file_keeps_its_keys_and_their_ages() {
     let clock = TestClock::default();
-    let filter = builder(1_000, &clock).restore(include_bytes!("filter-1.snapshot")).unwrap();
+    let filter = builder(1_000, &clock).restore(super::STORED_FILTER).unwrap();
     assert_eq!(filter.contains_many(0..400), [[true; 200], [false; 200]].concat());
     assert_eq!(filter.estimated_keys(), 205);
     clock.pass(WINDOW_MS);

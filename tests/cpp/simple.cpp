@@ -194,7 +194,7 @@ void a_filter_opens_only_a_filters_file(const std::string& path) {
 // src/tests/saved_filter.rs lists the sample's keys.
 void a_filter_from_rust_has_the_same_keys() {
     const std::string source = __FILE__;
-    const std::string path = source.substr(0, source.rfind('/')) + "/../../src/tests/filter-1.snapshot";
+    const std::string path = source.substr(0, source.rfind('/')) + "/../compat/filter-1/908509d0-filter.tollgate";
     auto now = 0ms;
     const auto config = BloomFilterConfig().clock([&] { return now; });
     const auto filter = must(LayeredBloomFilter::try_restore_file(1000, 1h, 0.001, path, config));

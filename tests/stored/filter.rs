@@ -1,4 +1,4 @@
-//! The filters' files. Both have the same history, with a window of an hour:
+//! Two files of filters. Both have the same history, with a window of an hour:
 //!
 //! | minutes before the save | keys |
 //! |---|---|

@@ -194,7 +194,7 @@ class LayeredBloomFilterTest {
     @Test
     void a_file_from_rust_has_the_same_keys() throws IOException {
         now = Instant.EPOCH;
-        try (var seen = builder(1_000).restoreFile(Path.of("../../src/tests/filter-1.snapshot"))) {
+        try (var seen = builder(1_000).restoreFile(Path.of("../../tests/compat/filter-1/908509d0-filter.tollgate"))) {
             assertArrayEquals(new boolean[] {true, true, false}, seen.containsMany(new long[] {-1, 199, 200}));
             assertTrue(seen.contains("zo\u00eb"));
             assertTrue(seen.contains(HexFormat.of().parseHex("00112233445566778899aabbccddeeff")));
