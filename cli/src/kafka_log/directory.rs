@@ -107,7 +107,8 @@ fn list(topic: &str, partition: u32, path: &Path, findings: &mut Vec<Finding>) -
         findings.push(note(path, FindingKind::Unreadable, &format!("The partition can't be read: {e}.")));
         Vec::new()
     });
-    let cleaned = files.iter().filter_map(|(name, _)| offset(name.strip_suffix(".cleaned")?.get(..20)?, ""));
+    let cleaned =
+        files.iter().filter_map(|(name, _)| offset(name.strip_suffix(".cleaned")?.split('.').next()?, ""));
     let cleaned_from = cleaned.min().unwrap_or(u64::MAX);
     let (mut segments, mut swaps, mut snapshots) = (Vec::new(), Vec::new(), Vec::new());
     let mut packed = BTreeMap::new();
@@ -211,10 +212,18 @@ fn broker(properties: &str) -> Option<(String, i32)> {
 }
 
 /// The offset in the name of a file: 20 digits before `suffix`.
+///
+/// Kafka writes them in the script of its JVM's locale, such as Persian. Each script has its ten
+/// digits in a row, and the first digit of an offset is always that script's zero.
 fn offset(name: &str, suffix: &str) -> Option<u64> {
-    let digits = name.strip_suffix(suffix).filter(|digits| digits.len() == 20)?;
-    let is_offset = digits.bytes().all(|byte| byte.is_ascii_digit());
-    digits.parse::<i64>().ok().filter(|_| is_offset).map(i64::unsigned_abs)
+    let digits = name.strip_suffix(suffix).filter(|digits| digits.chars().count() == 20)?;
+    let zero =
+        digits.chars().next().filter(|first| *first == '0' || (!first.is_ascii() && first.is_numeric()))?;
+    let offset = digits.chars().try_fold(0_i64, |offset, digit| {
+        let value = u32::from(digit).checked_sub(zero.into()).filter(|value| *value < 10)?;
+        offset.checked_mul(10)?.checked_add(value.into())
+    });
+    offset.map(i64::unsigned_abs)
 }
 
 /// The first offset of a segment, or 0 if its name has none.
@@ -264,7 +273,14 @@ mod tests {
 
     #[test]
     fn only_kafkas_names_of_files_and_directories_are_recognised() {
-        assert_eq!(offset("00000000000000000042.log", ".log"), Some(42));
+        for name in ["00000000000000000042.log", "۰۰۰۰۰۰۰۰۰۰۰۰۰۰۰۰۰۰۴۲.log", "٠٠٠٠٠٠٠٠٠٠٠٠٠٠٠٠٠٠٤٢.log"]
+        {
+            assert_eq!(offset(name, ".log"), Some(42), "{name}");
+        }
+        for name in ["۰۰۰۰۰۰۰۰۰۰۰۰۰۰۰۰۰۰42.log", "11111111111111111111.log", "aaaaaaaaaaaaaaaaaaab.log"]
+        {
+            assert_eq!(offset(name, ".log"), None, "{name}");
+        }
         for name in
             ["09223372036854775808.log", "42.log", "+0000000000000000042.log", "00000000000000000042.index"]
         {

@@ -56,6 +56,28 @@ fn packed_entries_are_kept_but_only_a_start_with_the_agent_loads_them() {
 }
 
 #[test]
+fn kafkas_files_may_have_the_digits_of_its_locale() {
+    for zero in ['۰', '٠', '०'] {
+        let (log, packed_file) = flooded("packed_digits");
+        log.segment("flood-0", 1_010, &[batch(5_000, 0, AT_MS)]);
+        let digits: String = format!("{:020}", 1_010)
+            .bytes()
+            .filter_map(|digit| (zero..).nth((digit - b'0').into()))
+            .collect();
+        for extension in ["log", "snapshot"] {
+            let file = packed_file.with_extension(extension);
+            fs::rename(&file, file.with_file_name(&digits).with_extension(extension)).unwrap();
+        }
+        let answer = advice::json(&log, &AT);
+        assert_eq!(
+            (entries(&answer), &answer["findings"]),
+            (json!([1_011, 11, 1_000]), &json!([])),
+            "{zero}"
+        );
+    }
+}
+
+#[test]
 fn a_start_with_the_agent_loads_packed_entries_in_any_mode() {
     let (log, _) = flooded("packed_modes");
     let file = log.0.join("server.properties");

@@ -46,7 +46,8 @@ pub fn needs_snapshot(path: &Path) -> bool {
 /// Calls `each` for the packed entries of a snapshot. The snapshot may have some of their IDs, too,
 /// and then its entries count.
 pub fn read(snapshot: &File, marker: Marker, each: impl FnMut(ProducerEntry)) -> Result<(), Finding> {
-    let own = snapshot.path.with_extension(EXTENSION);
+    // The agent always writes ASCII digits, whatever those of the snapshot are.
+    let own = snapshot.path.with_file_name(format!("{:020}.{EXTENSION}", snapshot.offset));
     let read = open(&own, Identity { offset: snapshot.offset, id: marker.file_id })
         .and_then(|mut chain| chain::walk(&mut chain, each));
     read.map_err(|broken| {
