@@ -159,8 +159,18 @@ fn a_file_that_cannot_be_used_is_named_and_the_snapshot_still_counts() {
         assert_eq!(answer["restart"]["removal"]["has_gaps"], true);
         assert_eq!(answer["findings"][0]["file"], file.to_str().unwrap());
         let text = answer["findings"][0]["text"].as_str().unwrap();
-        assert!(text.contains(said) && text.contains("(1,000) are not counted"), "{text}");
+        assert!(text.contains(said) && text.contains("(1,000) count only if"), "{text}");
     }
+}
+
+#[test]
+fn only_a_start_with_the_agent_finds_the_entries_of_a_lost_file_in_the_log() {
+    let (log, file) = flooded("packed_lost");
+    let batches: Vec<_> = (400..1_010).map(|id| batch(id, 0, AT_MS)).collect();
+    log.segment("flood-0", 400, &batches);
+    fs::remove_file(file).unwrap();
+    let output = tollgate("advise").arg(&log.0).args(AT).arg("--json").output().unwrap();
+    assert_eq!(entries(&serde_json::from_slice(&output.stdout).unwrap()), json!([610, 10, 600]));
 }
 
 /// A broker without the agent has written the snapshot again, and has deleted an older one.

@@ -122,7 +122,7 @@ fn a_base_that_cannot_be_used_is_named_and_no_entry_of_the_chain_counts() {
         assert_eq!(answer["findings"][0]["file"], base.to_str().unwrap());
         let text = answer["findings"][0]["text"].as_str().unwrap();
         assert!(text.contains("a base of 00000000000000000100.tollgate"), "{text}");
-        assert!(text.contains("forgets them"), "{text}");
+        assert!(text.contains("replays the log"), "{text}");
     }
 }
 

@@ -223,6 +223,10 @@ impl<'a> Reading<'a> {
             if header.base_offset >= self.replayed_from {
                 producer.entry = Some(Entry::of_batch(header));
                 producer.is_packed = false;
+            } else if self.lacks_packed_file && (producer.is_packed || producer.entry.is_none()) {
+                // The agent replays these batches, but a broker without it trusts the snapshot.
+                producer.entry = Some(Entry::of_batch(header));
+                producer.is_packed = true;
             }
         });
     }

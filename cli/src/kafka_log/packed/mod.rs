@@ -103,7 +103,8 @@ fn finding(Broken { path, fault: (kind, at, why) }: Broken, own: &Path, marker: 
         kind,
         skipped_bytes: fs::metadata(&path).map_or(0, |file| file.len()),
         text: format!(
-            "{why} {whose} packed entries ({}) are not counted. {start} forgets them.",
+            "{why} {whose} packed entries ({}) count only if the log still has their batches. {start} replays \
+             the log to find them.",
             thousands(marker.entries.into())
         ),
         path,
