@@ -61,6 +61,14 @@ fn entry_bytes(heap_bytes: u64) -> u64 {
     }
 }
 
+/// The entries that fit beside the transactional IDs into the agent's `StockLimit`. That is the whole
+/// heap, or less with a smaller budget, and each entry counts at its smallest size.
+fn whole_snapshot_entries(heap_bytes: u64, settings: Settings, transactional_id_bytes: u64) -> u64 {
+    let limit_bytes = (heap_bytes as f64 * (settings.heap_share / LEAST_SHARE_FOR_SNAPSHOTS).min(1.0)) as u64;
+    let smallest_entry_bytes = if heap_bytes < WIDE_POINTERS_FROM { 264 } else { 352 };
+    limit_bytes.saturating_sub(transactional_id_bytes) / smallest_entry_bytes
+}
+
 /// The heap without what Kafka takes in any case.
 pub fn spare_bytes(heap_bytes: u64, cleaner_bytes: u64) -> u64 {
     heap_bytes.saturating_sub(cleaner_bytes + WORKING_BYTES)
@@ -107,7 +115,9 @@ pub struct Budget {
     refusal_entries: u64,
     last_resort_entries: u64,
     absorbed_entries_per_hour: u64,
-    /// The most that Kafka's own snapshots hold together, beside open transactions.
+    /// Entries up to which Kafka's own snapshots are whole, because a stock broker might hold them.
+    pub whole_snapshot_entries: u64,
+    /// Beyond that, the most that those snapshots hold after a clean stop, beside open transactions.
     pub snapshot_entries: u64,
     /// State that the agent can neither pack nor forget. The thresholds above leave it out.
     transactional_id_bytes: u64,
@@ -158,6 +168,7 @@ impl Budget {
             refusal_entries: danger / PACKED_ENTRY_BYTES,
             last_resort_entries: last_resort / PACKED_ENTRY_BYTES,
             absorbed_entries_per_hour: settings.per_hour(budget / PACKED_ENTRY_BYTES),
+            whole_snapshot_entries: whole_snapshot_entries(broker_heap_bytes, settings, 0),
             snapshot_entries: for_snapshots.danger / entry_bytes(broker_heap_bytes),
             transactional_id_bytes: 0,
             packed_bytes_at_forgetting: budget,
@@ -171,6 +182,11 @@ impl Budget {
         let before_refusal = self.budget_bytes.max(self.refusal_bytes - slack);
         Self {
             transactional_id_bytes,
+            whole_snapshot_entries: whole_snapshot_entries(
+                self.broker_heap_bytes,
+                self.settings,
+                transactional_id_bytes,
+            ),
             packed_bytes_at_forgetting: self
                 .packed_bytes(before_refusal, transactional_id_bytes)
                 .min(self.budget_bytes),

@@ -86,8 +86,9 @@ impl Thresholds {
                 format!("{} that it may not forget", entries(budget.refusal_entries)),
             ),
             ("forgets active producers from", entries(budget.last_resort_entries)),
+            ("keeps whole snapshots up to", entries(budget.whole_snapshot_entries)),
             (
-                "leaves in Kafka's snapshots",
+                "beyond that, leaves in them",
                 format!("at most {}, for a restart without the agent", entries(budget.snapshot_entries)),
             ),
         ]);

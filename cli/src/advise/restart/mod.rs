@@ -233,6 +233,7 @@ impl Restart {
         });
         let entries_after_clean_stop = budget
             .filter(|_| broker.budget_off.is_none())
+            .filter(|budget| unchanged.entries + on_disk.packed_entries > budget.whole_snapshot_entries)
             .map(|budget| budget.snapshot_entries + on_disk.entries_in_transaction)
             .filter(|entries| !is_stopped_cleanly && *entries < on_disk.entries_on_disk);
         // If the entries alone are too many, that says nothing about the IDs.
