@@ -27,12 +27,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * A broker with 128 MB and no setting takes a flood of five budgets, which would kill a stock one.
+ * A broker with 128 MB and no setting takes a flood that a stock one could not hold.
  * Each test goes on where the one before has ended.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PackIT {
-    private static final int PRODUCERS = 20_000;
+    private static final int PRODUCERS = 26_000;
     /** Above the IDs that the transactional producers get. */
     private static final long FIRST_ID = 100_000;
 
@@ -157,8 +157,8 @@ class PackIT {
     @Test
     @Order(7)
     void the_broker_starts_without_the_agent_and_knows_what_is_open_or_new() throws Exception {
-        // Snapshots share two budgets, and the logs that load first after a crash may add one.
-        int max = heap.entriesIn(3);
+        // After a clean stop, the snapshots share one budget.
+        int max = heap.entriesIn(1);
         broker.stop();
         builder.agent(null);
         heap.startAgain(PARTITIONS);

@@ -7,16 +7,24 @@ import java.lang.management.ManagementFactory;
  * class histograms.
  *
  * @param entry with as many batches as Kafka keeps
- * @param openTransaction such an entry, and what its log keeps for the transaction
+ * @param smallEntry with one batch, as a leak or the load of a snapshot leaves it
+ * @param openTransaction an entry with all batches, and what its log keeps for the transaction
  * @param transactionalId without its name
  * @param partition of an open transaction, on its coordinator
  * @param sensor of a client quota, without the client's names
  */
 public record ObjectSizes(
-        int pointer, int entry, int openTransaction, int verification, int transactionalId, int partition, int sensor) {
-    public static final ObjectSizes COMPRESSED = new ObjectSizes(4, 440, 600, 127, 400, 80, 1_500);
+        int pointer,
+        int entry,
+        int smallEntry,
+        int openTransaction,
+        int verification,
+        int transactionalId,
+        int partition,
+        int sensor) {
+    public static final ObjectSizes COMPRESSED = new ObjectSizes(4, 440, 264, 600, 127, 400, 80, 1_500);
     /** With ZGC, from 32 GB of heap on, or with a larger -XX:ObjectAlignmentInBytes. */
-    public static final ObjectSizes UNCOMPRESSED = new ObjectSizes(8, 528, 720, 160, 560, 104, 2_100);
+    public static final ObjectSizes UNCOMPRESSED = new ObjectSizes(8, 528, 352, 720, 160, 560, 104, 2_100);
 
     /** A larger alignment pads the objects, by about as much as larger pointers take. */
     public static final ObjectSizes HERE =
@@ -31,7 +39,14 @@ public record ObjectSizes(
         // A batch's queue grows by doubling, so it has up to two places for each.
         int more = Math.max(0, batches - USUAL_BATCHES) * (BATCH_BYTES + 2 * pointer);
         return new ObjectSizes(
-                pointer, entry + more, openTransaction + more, verification, transactionalId, partition, sensor);
+                pointer,
+                entry + more,
+                smallEntry,
+                openTransaction + more,
+                verification,
+                transactionalId,
+                partition,
+                sensor);
     }
 
     private static int batchesKept() {

@@ -16,6 +16,7 @@ import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.Forecaster;
@@ -48,7 +49,6 @@ public final class HeapBudget {
     final Usage usage = new Usage();
     final Planner planner;
     final Ledger ledger = new Ledger();
-    final SnapshotShares shares = new SnapshotShares();
     final HeapDiagnostics diagnostics;
     final StepReporter steps;
     final Forecaster forecaster;
@@ -63,6 +63,8 @@ public final class HeapBudget {
 
     private final Parts parts;
     private final Brokers brokers = new Brokers();
+    private final StockLimit stockLimit = new StockLimit(usage);
+    private final SnapshotShares shares = new SnapshotShares(stockLimit);
     private final LogEvents events;
     private final Disks disks;
     private final Snapshots snapshots;
@@ -114,9 +116,9 @@ public final class HeapBudget {
                 cleanerBuffer,
                 this::wake,
                 faults);
-        snapshots = new Snapshots(jvm, planner, logs, usage, shares, disks, space);
+        snapshots = new Snapshots(jvm, planner, logs, usage, stockLimit, shares, disks, space);
         loads = new SnapshotLoads(logs, usage, shares, disks, packer, forgetter, oldProducers, cleanerBuffer::hold);
-        removal = new RemovalEstimate(planner, logs, shares, snapshots);
+        removal = new RemovalEstimate(planner, logs, snapshots);
         tick = new Tick(
                 jvm,
                 planner,
@@ -159,7 +161,7 @@ public final class HeapBudget {
 
     private void configured(Settings settings) {
         shares.configure(Policy.limitsForLoads(settings, jvm.heapBytes(), jvm.workingBytes()));
-        snapshots.resume();
+        stockLimit.configure(Policy.stockLimit(settings, jvm.heapBytes()));
         wake();
     }
 
@@ -200,6 +202,16 @@ public final class HeapBudget {
     synchronized void stop() {
         snapshots.stop();
         stopThread();
+    }
+
+    /**
+     * Notes that a broker without a guard shuts down. It may have loaded packed entries, so its
+     * last snapshots need the same care as those of a guarded broker.
+     */
+    public synchronized void stopUnguarded() {
+        if (brokers.isEmpty()) {
+            snapshots.stop();
+        }
     }
 
     private void stopThread() {

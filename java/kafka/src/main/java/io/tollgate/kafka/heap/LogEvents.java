@@ -251,12 +251,7 @@ public final class LogEvents implements TrackedLog.Listener {
         if (!log.isOpen()) {
             return;
         }
-        long entries = log.count().entries();
-        // An evicted entry is still in the log's snapshot, so the snapshot may be larger than the
-        // log.
-        if (!log.state().producers().hasForgotten()) {
-            shares.expired(log.state(), entries);
-        }
+        log.count();
         disks.cleanLater(log);
     }
 

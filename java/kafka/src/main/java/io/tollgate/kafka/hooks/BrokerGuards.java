@@ -242,6 +242,7 @@ final class BrokerGuards {
             if (broker != null && broker.guard != null) {
                 broker.guard.close();
             }
+            budget.stopUnguarded();
         } catch (Throwable e) {
             AgentLog.error("Tollgate failed to stop. The broker stops all the same. Please report this error", e);
         }

@@ -23,7 +23,8 @@ import java.util.Queue;
 public final class LeftOut {
     /**
      * The estimate's safety margin: it assumes only half of the capacity. {@link Selection} works
-     * from a sample, and so may leave out some entries that are newer than the exact boundary.
+     * from a sample, and so may leave out some entries that are newer than the exact boundary. And
+     * a shutdown keeps an earlier snapshot that has most of the capacity.
      */
     private static final int SAFETY_DIVISOR = 2;
 

@@ -35,6 +35,11 @@ public final class PackedFolder {
         T make() throws IOException;
     }
 
+    /** Writes a snapshot to a path, and syncs it. */
+    private interface SnapshotWriter {
+        void writeTo(Path file) throws IOException;
+    }
+
     /**
      * Thrown when the cleaner tries to change the directory, but its listing of the directory
      * ({@link View}) is outdated.
@@ -250,12 +255,21 @@ public final class PackedFolder {
      * @param number a random number, which ties the packed file to this snapshot
      */
     public synchronized void replace(SplitSnapshot snapshot, Selection selection, int number) throws IOException {
+        replace(snapshot, temporary -> write(temporary, snapshot.offset(), selection, number, true));
+    }
+
+    /** Writes an existing snapshot again, with all entries. A crash leaves the old or the new one. */
+    public synchronized void replaceWithWhole(SplitSnapshot snapshot, ImmutableEntries entries) throws IOException {
+        replace(snapshot, temporary -> writeWhole(temporary, entries, true));
+    }
+
+    private void replace(SplitSnapshot snapshot, SnapshotWriter writer) throws IOException {
         Path temporary = Listing.temporary(snapshot.path().getParent());
         // The cleaner may still have an earlier temporary file open, and must not rename this one.
         version++;
         Files.deleteIfExists(temporary);
         try {
-            write(temporary, snapshot.offset(), selection, number, true);
+            writer.writeTo(temporary);
             Files.move(temporary, snapshot.path(), StandardCopyOption.ATOMIC_MOVE);
             FileParts.sync(snapshot.path().getParent());
         } catch (IOException e) {

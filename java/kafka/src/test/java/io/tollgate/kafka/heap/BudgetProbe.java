@@ -3,7 +3,6 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
-import io.tollgate.kafka.heap.snapshot.SnapshotShares;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.Planner;
@@ -33,10 +32,6 @@ public record BudgetProbe(HeapBudget budget) {
 
     public Ledger ledger() {
         return budget.ledger;
-    }
-
-    public SnapshotShares shares() {
-        return budget.shares;
     }
 
     public HeapDiagnostics diagnostics() {

@@ -15,6 +15,7 @@ import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.ObjectSizes;
+import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -240,6 +241,7 @@ class ChangedKafkaTest {
             manager.loadProducerEntry(entryOf(Entries.open(0, 0)));
             Managers.logOf(manager).state().producers().addPacked(Entries.nonTransactionalOnes(1, 20_000));
             manager.updateMapEndOffset(30_000);
+            exceedStockLimit(manager);
             // As if the failed write had got far.
             Files.write(folder.resolve("00000000000000030000.snapshot"), new byte[1 << 20]);
             manager.takeSnapshot();
@@ -308,9 +310,16 @@ class ChangedKafkaTest {
 
             assertEquals(producers, new HashMap<>(manager.activeProducers()).size());
             HeapCallbacks.willDescribe();
+            assertEquals(producers, new HashMap<>(manager.activeProducers()).size(), "a stock broker lists all");
+            exceedStockLimit(manager);
             assertTrue(new HashMap<>(manager.activeProducers()).size() <= 10_000);
             HeapCallbacks.hasDescribed();
             assertEquals(before, List.copyOf(manager.lastEntry(7).orElseThrow().batchMetadata()));
+        }
+
+        private static void exceedStockLimit(ProducerStateManager manager) {
+            HeapCallbacks.budget().configure(Simulation.settings(Map.of("producer.id.quota.heap.share", "0.0000001")));
+            Managers.logOf(manager).open(manager, () -> false);
         }
 
         private static String partsOffAfterStart() {

@@ -71,6 +71,15 @@ public record Policy(
         return limitsOf(share, settings, heapBytes, workingBytes);
     }
 
+    /**
+     * Returns the most producer state that a broker without the agent is taken to hold, in bytes.
+     * That is the whole heap. A share below 25 % lowers it, as it lowers the other thresholds.
+     */
+    public static long stockLimit(Settings settings, long heapBytes) {
+        double share = settings.decimal(Setting.HEAP_SHARE);
+        return share == 0 ? heapBytes : Limits.scale(Math.min(1, share / MIN_SHARE_FOR_LOADS), heapBytes);
+    }
+
     private static Limits limitsOf(double share, Settings settings, long heapBytes, long workingBytes) {
         return Limits.of(heapBytes, share, settings.kafka().cleanerBytes() + workingBytes);
     }

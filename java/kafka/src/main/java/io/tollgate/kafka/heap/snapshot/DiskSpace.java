@@ -5,7 +5,6 @@ import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import java.io.Closeable;
 import java.io.IOException;
@@ -106,19 +105,26 @@ public final class DiskSpace {
      * Returns the maximum number of entries that a snapshot may have, so that all snapshots of this
      * log's recovery fit on the disk. They leave {@link #MIN_HEADROOM_BYTES} free, because the
      * broker stops if it cannot write a checkpoint.
-     *
-     * <p>A log without packed entries may use that margin too, if all its entries then fit. A stock
-     * broker would write the same snapshots.
      */
     long maxEntriesInLoad(TrackedLog log) {
+        return entriesThatFit(log, freeForRecovery(log) - MIN_HEADROOM_BYTES);
+    }
+
+    /**
+     * Whether all snapshots of this log's recovery fit on the disk with all entries. They need
+     * leave nothing free, because a stock broker would write the same snapshots.
+     */
+    boolean fitsWholeInLoad(TrackedLog log) {
+        return log.state().producers().size() <= entriesThatFit(log, freeForRecovery(log));
+    }
+
+    /** Returns the free bytes on a log's disk that the recoveries of other logs do not need. */
+    private long freeForRecovery(TrackedLog log) {
         long ofOthers = logs.loading().stream()
                 .filter(other -> other != log)
                 .mapToLong(this::bytesToRecover)
                 .sum();
-        long free = jvm.freeBytes(log.state().directory()) - ofOthers;
-        ProducerMap<?> producers = log.state().producers();
-        boolean isAsInStock = producers.packed().isEmpty() && producers.size() <= entriesThatFit(log, free);
-        return entriesThatFit(log, isAsInStock ? free : free - MIN_HEADROOM_BYTES);
+        return jvm.freeBytes(log.state().directory()) - ofOthers;
     }
 
     private static long entriesThatFit(TrackedLog log, long bytes) {
@@ -139,7 +145,10 @@ public final class DiskSpace {
     }
 
     private long bytesToRecover(TrackedLog log) {
-        long snapshotBytes = SplitSnapshot.bytesFor(shares.entriesOf(log.state())) + BLOCK_BYTES;
+        // A log with packed entries can split its snapshots if whole ones do not fit.
+        boolean canSplit = log.size().packedEntries() > 0;
+        long entries = canSplit ? Math.min(log.entries(), shares.grantInLoad()) : log.entries();
+        long snapshotBytes = SplitSnapshot.bytesFor(entries) + BLOCK_BYTES;
         return log.folder().segmentsToRecover() * snapshotBytes;
     }
 }

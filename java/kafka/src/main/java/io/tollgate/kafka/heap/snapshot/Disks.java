@@ -50,7 +50,7 @@ public final class Disks {
 
     private final Lasting whole = new Lasting();
     private final Lasting unsaved = new Lasting();
-    private final Lasting stillSplit = new Lasting();
+    private final Lasting unadjusted = new Lasting();
     private final Lasting unsynced = new Lasting();
     private final Lasting uncleaned = new Lasting();
     private final Lasting unmoved = new Lasting();
@@ -235,11 +235,11 @@ public final class Disks {
                         + " truncation that loads this snapshot forgets them");
     }
 
-    void reportStillSplit(ProducerState state, IOException cause) {
+    void reportUnadjusted(ProducerState state, IOException cause) {
         warn(
-                stillSplit,
-                "Tollgate cannot put more producers into the latest snapshot in " + state.directory() + " (" + cause
-                        + "). A start without the agent would forget more than it must");
+                unadjusted,
+                "Tollgate cannot put more producers into the latest snapshot in " + state.directory() + ", or fewer ("
+                        + cause + "). A start without the agent may forget more than it must, or run out of memory");
     }
 
     private void warn(Lasting trouble, String line) {

@@ -1,6 +1,5 @@
 package io.tollgate.kafka.heap.snapshot;
 
-import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -32,7 +31,6 @@ public final class RemovalEstimate {
 
     private final Planner planner;
     private final TrackedLogs logs;
-    private final SnapshotShares shares;
     private final Snapshots snapshots;
 
     /**
@@ -46,10 +44,9 @@ public final class RemovalEstimate {
      */
     private volatile long idleMs;
 
-    public RemovalEstimate(Planner planner, TrackedLogs logs, SnapshotShares shares, Snapshots snapshots) {
+    public RemovalEstimate(Planner planner, TrackedLogs logs, Snapshots snapshots) {
         this.planner = planner;
         this.logs = logs;
-        this.shares = shares;
         this.snapshots = snapshots;
     }
 
@@ -60,14 +57,13 @@ public final class RemovalEstimate {
     public void update(long nowMs) {
         Map<TrackedLog, Estimate> next = new HashMap<>();
         long minMs = Long.MAX_VALUE;
-        Map<TrackedLog, Long> limits = snapshots.keepsAll()
-                ? Map.of()
-                : shares.minEntriesAtStop(logs.open(), snapshots.maySplitUnpacked(Phase.RUNNING));
-        for (Map.Entry<TrackedLog, Long> one : limits.entrySet()) {
-            TrackedLog log = one.getKey();
-            Estimate estimate = estimate(log, one.getValue(), nowMs);
-            next.put(log, estimate);
-            minMs = Math.min(minMs, estimate.idleMs);
+        for (TrackedLog log : snapshots.keepsAll() ? List.<TrackedLog>of() : logs.open()) {
+            long keptEntries = snapshots.grant(log);
+            if (keptEntries < log.entries()) {
+                Estimate estimate = estimate(log, keptEntries, nowMs);
+                next.put(log, estimate);
+                minMs = Math.min(minMs, estimate.idleMs);
+            }
         }
         estimates = next;
         if (minMs != Long.MAX_VALUE) {

@@ -123,7 +123,6 @@ public final class SnapshotLoads {
                 return null;
             }
             ProducerState state = log.state();
-            shares.set(state, snapshot.offset(), snapshot.entriesInSnapshot());
             boolean needsFile = snapshot.needsFile(nowMs, state.expirationMs());
             if (needsFile && !disks.foundPacked()) {
                 reportLoss(log, snapshot, "its file", "this Kafka version lacks what packing needs");
@@ -174,8 +173,6 @@ public final class SnapshotLoads {
          */
         public void end() {
             reservations.release(log);
-            ProducerState state = log.state();
-            shares.expired(state, state.producers().size());
         }
     }
 

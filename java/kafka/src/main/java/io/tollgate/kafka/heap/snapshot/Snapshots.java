@@ -2,9 +2,9 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Capability;
-import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLog.Stage;
 import io.tollgate.kafka.heap.state.TrackedLogs;
@@ -24,27 +24,29 @@ import java.util.List;
  * Writes the producer snapshots of logs that have packed entries, or more entries than a broker
  * without the agent could load. {@link SnapshotLoads} reads them again.
  *
- * <p>Such a snapshot is <i>split</i>: Kafka's file gets as many entries as {@link SnapshotShares}
- * <i>grants</i>, and a <i>packed file</i> of the agent gets the others. Kafka calls this class with
- * the log's lock, unless the log is still loading.
+ * <p>Within the {@link StockLimit}, a snapshot is <i>whole</i>: it is the file that Kafka would
+ * write. Beyond that limit it may be <i>split</i>: Kafka's file gets as many entries as {@link
+ * SnapshotShares} <i>grants</i>, and a <i>packed file</i> of the agent gets the others. Kafka calls
+ * this class with the log's lock, unless the log is still loading.
  */
 public final class Snapshots {
+    /**
+     * The fraction of its grant below which a shutdown writes a split snapshot again, with more
+     * entries in Kafka's file. A new snapshot of a large log has about nine tenths of its grant.
+     */
+    private static final double MIN_GRANT_USED = 0.75;
+
     private final Jvm jvm;
     private final Planner planner;
     private final TrackedLogs logs;
     private final Usage usage;
+    private final StockLimit stockLimit;
     private final SnapshotShares shares;
     private final Disks disks;
     private final DiskSpace space;
     /** The lock that lets only one loading thread at a time write to a nearly full disk. */
     private final Object fullDiskLock = new Object();
 
-    /**
-     * Whether all producer state fitted into the heap budget unpacked when shutdown began, or null
-     * before that. During shutdown the logs close one by one, so their total can no longer be
-     * measured.
-     */
-    private volatile Boolean fittedAtStop;
     /** Whether {@link Disks#setPackedFlag} was called. Only the background thread uses it. */
     private boolean isFlagged;
 
@@ -53,6 +55,7 @@ public final class Snapshots {
             Planner planner,
             TrackedLogs logs,
             Usage usage,
+            StockLimit stockLimit,
             SnapshotShares shares,
             Disks disks,
             DiskSpace space) {
@@ -60,49 +63,32 @@ public final class Snapshots {
         this.planner = planner;
         this.logs = logs;
         this.usage = usage;
+        this.stockLimit = stockLimit;
         this.shares = shares;
         this.disks = disks;
         this.space = space;
     }
 
     /**
-     * Notes that a broker is running. Whether to split a snapshot then depends on the current size
-     * of producer state, not on its size at an earlier shutdown.
-     */
-    public void resume() {
-        fittedAtStop = null;
-    }
-
-    /**
-     * Notes that shutdown begins, and remembers whether producer state fits into the heap budget.
+     * Notes that shutdown begins. The present size of producer state decides about the last
+     * snapshots of all logs.
      */
     public void stop() {
-        fittedAtStop = fitsUnpacked();
+        logs.open().forEach(TrackedLog::count);
+        stockLimit.stop();
+        shares.update(logs.all());
     }
 
     /** Whether the log has packed entries, or may get some under the current settings. */
     public boolean mayBePacked(TrackedLog log) {
-        return planner.policy().allows(Capability.PACK)
+        return planner.latest(log.phase()).policy().allows(Capability.PACK)
                 || !log.state().producers().packed().isEmpty();
-    }
-
-    /** Whether no entry is packed, and a broker without the agent could load all producer state. */
-    private boolean fitsUnpacked() {
-        Boolean atStop = fittedAtStop;
-        return atStop != null ? atStop : usage.isBelowBudget(shares.limits());
     }
 
     /** Whether no snapshot needs to be split at present. */
     boolean keepsAll() {
-        return usage.packedEntries() == 0 && !maySplitUnpacked(Phase.RUNNING);
-    }
-
-    /**
-     * Whether a log without packed entries may get a split snapshot, because all logs together are
-     * too large.
-     */
-    boolean maySplitUnpacked(Phase phase) {
-        return planner.latest(phase).policy().allows(Capability.PACK) && !fitsUnpacked();
+        return !stockLimit.isExceeded()
+                || usage.packedEntries() == 0 && !planner.policy().allows(Capability.PACK);
     }
 
     public void tick(Policy policy) {
@@ -114,7 +100,6 @@ public final class Snapshots {
     }
 
     public void sweep() {
-        shares.sweep(logs.all());
         flagDisks();
     }
 
@@ -144,7 +129,8 @@ public final class Snapshots {
         ProducerState state = log.state();
         ProducerMap<?> producers = state.producers();
         Stage stage = log.stage();
-        long maxEntries = stage == Stage.LOADING ? grantInLoad(log) : grant(state, Phase.RUNNING);
+        log.count();
+        long maxEntries = stage == Stage.LOADING ? grantInLoad(log) : grant(log);
         if (producers.packed().isEmpty() && maxEntries >= producers.size()) {
             return false;
         }
@@ -181,12 +167,11 @@ public final class Snapshots {
     private void writeSplit(TrackedLog log, PackedFolder folder, Path file, long maxEntries, boolean sync)
             throws IOException {
         ImmutableEntries entries = log.state().producers().freeze();
-        Selection selection = new Selection(entries, maxEntries);
-        if (selection.leftOut() == 0) {
-            // All entries fit, so this is the very file that Kafka would write.
-            folder.write(file, selection, 0, sync);
+        if (maxEntries >= entries.count()) {
+            folder.writeWhole(file, entries, sync);
             return;
         }
+        Selection selection = new Selection(entries, maxEntries);
         try {
             Closeable claim = claim(log, file, selection.bytesOnDisk(), entries);
             try (claim) {
@@ -207,6 +192,14 @@ public final class Snapshots {
                 : space.claim(file.getParent(), bytes);
     }
 
+    /** Returns how many entries the snapshot of a loaded log may have. */
+    long grant(TrackedLog log) {
+        // A log that has been closed is no longer in the usage.
+        long uncounted = log.isOpen() ? 0 : log.state().producers().size();
+        boolean maySplit = mayBePacked(log) && stockLimit.isExceededWith(uncounted);
+        return maySplit ? Math.max(shares.grant(), log.state().openTransactions()) : Long.MAX_VALUE;
+    }
+
     /**
      * Returns how many entries the snapshot of a loading log may have. A recovery writes a new
      * snapshot for each segment, and Kafka deletes segments if those do not fit on the disk. So the
@@ -214,18 +207,13 @@ public final class Snapshots {
      * entries, which writes what a stock broker would.
      */
     private long grantInLoad(TrackedLog log) {
-        long granted = grant(log.state(), Phase.LOADING);
         boolean packs = disks.hasPacked() || usage.packedEntries() > 0;
-        return packs ? Math.min(granted, space.maxEntriesInLoad(log)) : granted;
-    }
-
-    private long grant(ProducerState state, Phase phase) {
-        // Logs without packed entries may fit one by one, but not together.
-        if (state.producers().packed().isEmpty() && !maySplitUnpacked(phase)) {
-            shares.set(state, state.endOffset(), state.producers().size());
+        boolean isWithinLimit = !stockLimit.isExceeded();
+        if (!packs || isWithinLimit && space.fitsWholeInLoad(log)) {
             return Long.MAX_VALUE;
         }
-        return shares.grant(state, phase == Phase.LOADING && usage.packedEntries() > 0);
+        long granted = Math.min(shares.grantInLoad(), space.maxEntriesInLoad(log));
+        return Math.max(granted, log.state().openTransactions());
     }
 
     private void writeWithoutFile(
@@ -242,7 +230,6 @@ public final class Snapshots {
             try (claim) {
                 folder.writeWhole(file, entries, sync);
             }
-            shares.set(log.state(), log.state().endOffset(), entries.count());
             disks.reportWhole(file, failure);
         } catch (IOException diskFull) {
             folder.writeWithoutFile(file, selection, (int) jvm.secret(), sync);
@@ -251,46 +238,53 @@ public final class Snapshots {
     }
 
     /**
-     * Rewrites a log's latest snapshot with more entries in Kafka's file, if the log can now get a
-     * much larger grant. Call it before Kafka closes the log.
+     * Rewrites a log's latest snapshot if it no longer suits the log's grant. Call it before Kafka
+     * closes the log.
      *
-     * <p>Kafka takes no new snapshot of a log without new writes. The latest one may have had a
-     * small grant, in a flood or at startup. A broker without the agent would then lose more
-     * entries than it must.
+     * <p>Kafka takes no new snapshot of a log without new writes, so the latest one may be from the
+     * other side of the stock limit. If it has too few entries, a broker without the agent loses
+     * more than it must. If it has too many, that broker runs out of memory.
      */
     public void closing(TrackedLog log) {
         // A log without entries has nothing to add. It must keep its link, which tells the next
         // startup whether a stock broker would be empty (ProducerMap.isEmpty).
-        if (!log.isOpen()
-                || !log.folder().mayHaveFiles()
-                || log.state().producers().size() == 0) {
+        boolean mayBeUnsuited = log.folder().mayHaveFiles() || !keepsAll();
+        if (!log.isOpen() || !mayBeUnsuited || log.state().producers().size() == 0) {
             return;
         }
         log.withLock(() -> {
             try {
-                enlargeLatest(log);
+                adjustLatest(log);
             } catch (IOException e) {
-                disks.reportStillSplit(log.state(), e);
+                disks.reportUnadjusted(log.state(), e);
             }
         });
     }
 
-    private void enlargeLatest(TrackedLog log) throws IOException {
+    private void adjustLatest(TrackedLog log) throws IOException {
         ProducerState state = log.state();
         SplitSnapshot latest = log.folder().snapshotAt(state.endOffset());
-        if (latest == null || !latest.needsFile(jvm.wallMs(), state.expirationMs())) {
+        long maxEntries = grant(log);
+        if (latest == null || isSuited(latest, state, maxEntries)) {
             return;
         }
-        long maxEntries = grant(state, Phase.RUNNING);
-        if (maxEntries >= state.producers().size()
-                || maxEntries > SnapshotShares.ENLARGE_FACTOR * latest.entriesInSnapshot()) {
-            Selection selection = new Selection(state.producers().freeze(), maxEntries);
-            Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());
-            try (claim) {
-                log.folder().replace(latest, selection, (int) jvm.secret());
-            }
-        } else {
-            shares.set(state, latest.offset(), latest.entriesInSnapshot());
+        ImmutableEntries entries = state.producers().freeze();
+        if (maxEntries >= entries.count()) {
+            // A stock broker would have needed this space too, so the file claims no headroom.
+            log.folder().replaceWithWhole(latest, entries);
+            return;
         }
+        Selection selection = new Selection(entries, maxEntries);
+        Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());
+        try (claim) {
+            log.folder().replace(latest, selection, (int) jvm.secret());
+        }
+    }
+
+    private boolean isSuited(SplitSnapshot snapshot, ProducerState state, long maxEntries) {
+        long inSnapshot = snapshot.entriesInSnapshot() - (snapshot.isSplit() ? 1 : 0);
+        boolean couldHaveMore = maxEntries >= state.producers().size() || inSnapshot < MIN_GRANT_USED * maxEntries;
+        boolean isTooSmall = couldHaveMore && snapshot.needsFile(jvm.wallMs(), state.expirationMs());
+        return !isTooSmall && inSnapshot <= maxEntries;
     }
 }

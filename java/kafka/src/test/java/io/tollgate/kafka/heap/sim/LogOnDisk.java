@@ -14,6 +14,8 @@ import java.util.function.Consumer;
 
 /** A {@link FakeLog} that writes, loads and replays as Kafka does. It keeps one snapshot. */
 public final class LogOnDisk {
+    private static final long OFFSET = 1_000_000;
+
     public final FakeLog log;
     public final Path snapshot;
     public final Path packedFile;
@@ -86,6 +88,13 @@ public final class LogOnDisk {
     }
 
     public void close() throws IOException {
+        long endOffset = log.endOffset;
+        if (sinceSnapshot.isEmpty()) {
+            // The agent looks for the snapshot at the log's end.
+            log.endOffset = OFFSET;
+            budget.snapshots().closing(log.in(budget));
+            log.endOffset = endOffset;
+        }
         budget.events().closed(log.in(budget));
         roll();
     }

@@ -49,7 +49,8 @@ class RandomRecoveriesTest {
     @MethodSource("seeds")
     void only_the_smallest_snapshots_take_from_the_last_megabyte(int seed) throws Exception {
         Random random = new Random(seed);
-        budget.configure(Simulation.settings(Map.of()));
+        // This share puts each log beyond the stock limit.
+        budget.configure(Simulation.settings(Map.of("producer.id.quota.heap.share", "0.001")));
         for (int logs = 1 + random.nextInt(4); logs > 0; logs--) {
             recoveries.add(new Recovery("orders" + logs, 1 + random.nextInt(8)));
         }

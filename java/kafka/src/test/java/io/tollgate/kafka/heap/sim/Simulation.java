@@ -35,6 +35,9 @@ public abstract class Simulation {
     /** The number of unpacked entries that fill the budget. */
     public static final int UNPACKED = (int) (BUDGET_BYTES / Limits.ENTRY_BYTES);
 
+    /** The entries that a broker without the agent is taken to hold, at 264 bytes each. */
+    public static final int STOCK = (int) (FakeMachine.HEAP_BYTES / 264);
+
     public static final long SECOND = 1_000;
     public static final long MINUTE = 60 * SECOND;
     public static final long HOUR = 60 * MINUTE;

@@ -49,15 +49,15 @@ class DisksTest extends Simulation {
     void a_log_loads_although_its_file_cannot_be_renamed_before_a_swap() throws IOException {
         LogOnDisk disk = new LogOnDisk(folder, "orders");
         disk.load(new FakeMachine(FakeMachine.HEAP_BYTES, () -> 7).budget());
-        disk.write(0, 3 * UNPACKED);
-        disk.log.producers().pack(3 * UNPACKED);
+        disk.write(0, 2 * STOCK);
+        disk.log.producers().pack(2 * STOCK);
         disk.roll();
         Files.createFile(disk.log.directory.resolve("00000000000000000000.log.swap"));
         Files.copy(disk.packedFile, disk.log.directory.resolve("00000000000001000000-00000007.tollgate"));
 
         disk.load(budget);
         machine.runFileTasks();
-        assertEquals(3 * UNPACKED, disk.log.entries());
+        assertEquals(2 * STOCK, disk.log.entries());
         assertEquals(1, lines("Tollgate cannot ").size());
         assertEquals(1, lines("Tollgate cannot rename its files").size());
     }

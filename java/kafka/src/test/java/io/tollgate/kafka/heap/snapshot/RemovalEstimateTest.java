@@ -80,7 +80,11 @@ class RemovalEstimateTest extends Simulation {
             onDisk("topic-" + i);
         }
         int transactionalPercent = List.of(0, 0, 1, 100).get(seed % 4);
-        double rate = random.nextInt(100, 300);
+        double rate = random.nextInt(110, 300);
+        // The oldest producers take the broker beyond the stock limit.
+        for (int i = 0; i < STOCK / 2; i++) {
+            use(logs.get(i % logs.size()), newProducerId(), random.nextInt(100) < transactionalPercent);
+        }
         run(
                 8 * HOUR,
                 second -> atRate(second, rate, () -> {
@@ -93,11 +97,15 @@ class RemovalEstimateTest extends Simulation {
     }
 
     @Test
-    void the_estimate_says_at_once_when_packing_has_begun() throws IOException {
+    void the_estimate_says_at_once_when_the_stock_limit_is_exceeded() throws IOException {
         FakeLog log = onDisk("flooded");
         idle(HOUR);
         assertEquals(RemovalEstimate.FORGETS_NOBODY, probe.removal().idleMs());
-        fill(log, 0, 3 * UNPACKED);
+        fill(log, 0, STOCK);
+        idle(HOUR);
+        assertTrue(probe.packedEntries() > STOCK / 2);
+        assertEquals(RemovalEstimate.FORGETS_NOBODY, probe.removal().idleMs());
+        fill(log, STOCK, 1);
         assertEquals(0, probe.removal().idleMs());
     }
 
@@ -113,34 +121,22 @@ class RemovalEstimateTest extends Simulation {
     }
 
     @Test
-    void no_snapshot_is_split_below_the_budget_whatever_older_ones_hold() throws IOException {
-        FakeLog gone = onDisk("gone");
-        probe.shares().set(gone, 0, 10 * UNPACKED);
-        FakeLog healthy = onDisk("healthy");
-        fill(healthy, 0, 50);
-        idle(MINUTE);
-        assertEquals(RemovalEstimate.FORGETS_NOBODY, probe.removal().idleMs());
-        assertEquals(Long.MAX_VALUE, stop());
-    }
-
-    @Test
     void a_snapshot_that_was_split_in_a_flood_is_made_whole_at_the_stop() throws IOException {
         FakeLog flooded = onDisk("flooded");
-        fill(flooded, 0, 3 * UNPACKED);
-        probe.shares().set(flooded, 0, 10 * UNPACKED);
+        fill(flooded, 0, STOCK);
         FakeLog quiet = onDisk("quiet");
-        fill(quiet, 0, 5);
+        fill(quiet, 0, UNPACKED);
         SplitSnapshot split = snapshot(quiet);
-        assertTrue(split.isSplit() && quiet.producers().packed().isEmpty());
+        assertTrue(split.isSplit());
 
         flooded.clear();
         idle(2 * MINUTE);
         assertEquals(RemovalEstimate.FORGETS_NOBODY, probe.removal().idleMs());
         broker.close();
         budget.snapshots().closing(quiet.in(budget));
-        SplitSnapshot last = SplitSnapshot.open(quiet.directory.resolve("%020d.snapshot".formatted(5)));
+        SplitSnapshot last = SplitSnapshot.open(quiet.directory.resolve("%020d.snapshot".formatted(UNPACKED)));
         assertFalse(last.isSplit());
-        assertEquals(5, last.entriesInSnapshot());
+        assertEquals(UNPACKED, last.entriesInSnapshot());
     }
 
     /** Such a partition gets a new estimate only after several offset samples of its idle clock. */
@@ -149,7 +145,8 @@ class RemovalEstimateTest extends Simulation {
         int perSecond = 10_000;
         broker.close();
         SimulatedBroker large = new SimulatedBroker(
-                new FakeMachine(128 << 20, () -> 1), settings(Map.of("producer.id.quota.min.idle.ms", "16000")));
+                new FakeMachine(128 << 20, () -> 1),
+                settings(Map.of("producer.id.quota.min.idle.ms", "16000", "producer.id.quota.heap.share", "0.05")));
         FakeLog log = large.addPartition("flooded", 1).get(0);
         log.directory = Files.createDirectory(folder.resolve("flooded"));
         long maxSaidMs = 0;
@@ -169,18 +166,16 @@ class RemovalEstimateTest extends Simulation {
     }
 
     @Test
-    void a_full_disk_at_shutdown_leaves_the_split_snapshot_and_the_log_says_so() throws IOException {
+    void a_full_disk_at_shutdown_leaves_the_latest_snapshot_and_the_log_says_so() throws IOException {
         FakeLog log = onDisk("quiet");
-        fill(log, 0, 5);
-        log.producers().pack(5);
-        probe.shares().set(onDisk("gone"), 0, 10 * UNPACKED);
-        SplitSnapshot split = snapshot(log);
-        probe.shares().set(logs.get(1), 0, 0);
+        fill(log, 0, STOCK);
+        SplitSnapshot whole = snapshot(log);
+        fill(onDisk("flooded"), 0, STOCK);
 
         machine.freeBytes = () -> 0;
         broker.close();
         budget.snapshots().closing(log.in(budget));
-        assertTrue(split.isSameAs(log.in(budget).folder().snapshotAt(5)));
+        assertTrue(whole.isSameAs(log.in(budget).folder().snapshotAt(STOCK)));
         assertEquals(
                 1,
                 lines("Tollgate cannot put more producers into the latest snapshot")

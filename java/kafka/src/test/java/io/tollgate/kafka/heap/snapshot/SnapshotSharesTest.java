@@ -1,17 +1,20 @@
 package io.tollgate.kafka.heap.snapshot;
 
+import static io.tollgate.kafka.heap.sim.Simulation.STOCK;
+import static io.tollgate.kafka.heap.sim.Simulation.UNPACKED;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.BudgetProbe;
 import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.policy.Limits;
-import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.LogOnDisk;
 import io.tollgate.kafka.heap.sim.Simulation;
+import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.log.Lines;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -24,19 +27,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The latest snapshots of all logs together hold no more than a broker without the agent can load.
+ * Within the stock limit, Kafka's snapshots have all entries. Beyond it, a clean stop leaves no
+ * more in them than a broker without the agent can load.
  */
 class SnapshotSharesTest {
-    private static final long BOUND = 2 * Simulation.BUDGET_BYTES / Limits.ENTRY_BYTES;
-    /**
-     * The logs that load first cannot know what the snapshots of the others hold. They may add one
-     * budget. A loading log also keeps a slice unpacked, which in this heap is as much again.
-     */
-    private static final long EXCESS_OF_CRASH = BOUND;
-
     private static final int LOGS = 12;
 
     private final Lines lines = new Lines();
@@ -44,9 +42,8 @@ class SnapshotSharesTest {
     private final Map<LogOnDisk, Integer> producers = new HashMap<>();
     private FakeMachine machine;
     private HeapBudget budget;
-    private long held;
-    private long allowed = BOUND;
-    private String mode = "enforce";
+    private long heapBytes = FakeMachine.HEAP_BYTES;
+    private Map<String, String> settings = Map.of();
 
     @BeforeEach
     void open(@TempDir Path folder) throws IOException {
@@ -65,22 +62,16 @@ class SnapshotSharesTest {
         return new BudgetProbe(budget);
     }
 
+    /** Starts the broker. Unless {@link #stop} has come before, it has crashed. */
     private void start() throws IOException {
-        machine = new FakeMachine();
+        machine = new FakeMachine(heapBytes, new Random(1)::nextLong);
         budget = machine.budget();
-        budget.configure(Simulation.settings(Map.of("producer.id.quota.mode", mode)));
+        budget.configure(Simulation.settings(settings));
         for (LogOnDisk log : logs) {
             log.load(budget);
             assertEquals(producers.getOrDefault(log, 0), log.log.entries());
-            checkBound("a load");
             tick();
         }
-        allowed = Math.max(BOUND, held);
-    }
-
-    private void crash() throws IOException {
-        allowed = Math.max(BOUND, held + EXCESS_OF_CRASH);
-        start();
     }
 
     /** The guard stops before Kafka closes its logs. */
@@ -88,7 +79,6 @@ class SnapshotSharesTest {
         probe().stop();
         for (LogOnDisk log : logs) {
             log.close();
-            checkBound("a close");
         }
     }
 
@@ -102,109 +92,162 @@ class SnapshotSharesTest {
         tick();
     }
 
-    private void roll(LogOnDisk log) throws IOException {
-        log.roll();
-        checkBound("a roll");
-        allowed = Math.max(BOUND, held);
+    private int allProducers() {
+        return producers.values().stream().mapToInt(count -> count).sum();
     }
 
-    private void checkBound(String after) throws IOException {
-        held = 0;
+    private long inSnapshots() throws IOException {
+        long entries = 0;
         for (LogOnDisk log : logs) {
-            held += log.entriesInSnapshot();
+            entries += log.entriesInSnapshot();
         }
-        assertTrue(held <= allowed, "after " + after + " the snapshots hold " + held + " of " + allowed + " entries");
+        return entries;
     }
 
-    /** Each of these logs rolls while it is the only one with unpacked entries. */
-    private void fillSnapshots() throws IOException {
-        for (LogOnDisk log : logs.subList(0, LOGS / 2)) {
-            addProducers(log, Simulation.UNPACKED / 2);
-            roll(log);
-            probe().packer().packDownTo(0);
+    /** Gives each log the same number of producers, nearly up to the stock limit, and rolls it. */
+    private void fillToStockLimit() throws IOException {
+        for (LogOnDisk log : logs) {
+            addProducers(log, STOCK / LOGS);
+            log.roll();
         }
-        assertTrue(held > BOUND * 0.9, "they hold only " + held);
+    }
+
+    private void assertSplitFairly() throws IOException {
+        assertTrue(inSnapshots() <= UNPACKED, "the snapshots hold " + inSnapshots());
+        for (LogOnDisk log : logs) {
+            assertTrue(log.entriesInSnapshot() >= UNPACKED / LOGS / 2, "one holds " + log.entriesInSnapshot());
+        }
     }
 
     @Test
-    void a_stop_keeps_the_bound_when_idle_logs_have_nearly_used_it_up() throws IOException {
-        fillSnapshots();
-        logs.subList(LOGS / 2, LOGS).forEach(log -> addProducers(log, Simulation.UNPACKED / LOGS));
+    void one_entry_decides_between_a_whole_snapshot_and_a_split_one() throws IOException {
+        LogOnDisk log = logs.get(0);
+        addProducers(log, STOCK);
+        log.roll();
+        assertTrue(probe().packedEntries() > STOCK / 2);
+        assertEquals(STOCK, log.entriesInSnapshot());
+        assertFalse(Files.exists(log.packedFile));
+
+        addProducers(log, 1);
+        log.roll();
+        assertTrue(log.entriesInSnapshot() <= UNPACKED && Files.exists(log.packedFile));
+    }
+
+    @Test
+    void describe_producers_is_cut_only_beyond_the_stock_limit() {
+        budget.events().describes(true);
+        addProducers(logs.get(0), STOCK);
+        assertEquals(Integer.MAX_VALUE, budget.events().maxListed());
+        addProducers(logs.get(0), 1);
+        assertTrue(budget.events().maxListed() < UNPACKED);
+    }
+
+    @Test
+    void transactional_ids_count_against_the_stock_limit() throws IOException {
+        probe().join(new GuardedBroker(machine, user -> ""));
+        machine.transactionalIds = 10;
+        addProducers(logs.get(0), STOCK);
+        logs.get(0).roll();
+        assertTrue(Files.exists(logs.get(0).packedFile));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0.125, true", "0.13, false", "0, false"})
+    void the_stock_limit_moves_down_with_the_budget(String share, boolean isSplit) throws IOException {
+        addProducers(logs.get(0), STOCK / 2 + 1);
+        budget.configure(Simulation.settings(Map.of("producer.id.quota.heap.share", share)));
+        logs.get(0).roll();
+        assertEquals(isSplit, Files.exists(logs.get(0).packedFile));
+    }
+
+    @Test
+    void a_larger_budget_does_not_raise_the_stock_limit() throws IOException {
+        budget.configure(Simulation.settings(Map.of("producer.id.quota.heap.share", "0.5")));
+        addProducers(logs.get(0), STOCK + 1);
+        logs.get(0).roll();
+        assertTrue(Files.exists(logs.get(0).packedFile));
+    }
+
+    @Test
+    void a_stop_beyond_the_limit_splits_the_whole_snapshots_of_quiet_logs() throws IOException {
+        fillToStockLimit();
+        assertEquals(allProducers(), inSnapshots());
+        addProducers(logs.get(0), STOCK / LOGS);
         stop();
+        assertSplitFairly();
         start();
     }
 
     @Test
-    void a_startup_after_a_crash_adds_at_most_one_budget_if_it_loads_the_busy_logs_first() throws IOException {
-        fillSnapshots();
-        logs.subList(LOGS / 2, LOGS).forEach(log -> addProducers(log, Simulation.UNPACKED / LOGS));
-        Collections.reverse(logs);
-        crash();
-        assertTrue(held <= BOUND + Simulation.UNPACKED, "they hold " + held);
+    void a_stop_follows_the_limit_of_another_heap_in_both_directions() throws IOException {
+        heapBytes *= 2;
+        start();
+        fillToStockLimit();
+        fillToStockLimit();
+        stop();
+        assertEquals(allProducers(), inSnapshots());
+
+        heapBytes /= 2;
+        start();
+        stop();
+        assertSplitFairly();
+
+        heapBytes *= 2;
+        start();
+        stop();
+        assertEquals(allProducers(), inSnapshots());
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"observe", "off"})
-    void a_startup_after_a_crash_keeps_the_bound_in_any_mode(String nextMode) throws IOException {
-        logs.forEach(log -> addProducers(log, Simulation.UNPACKED / 2));
+    @ValueSource(strings = {"enforce", "observe", "off"})
+    void a_crash_within_the_limit_leaves_whole_snapshots_in_any_mode(String mode) throws IOException {
+        logs.forEach(log -> addProducers(log, STOCK / LOGS));
         machine.runFileTasks();
-        mode = nextMode;
-        crash();
+        settings = Map.of("producer.id.quota.mode", mode);
+        start();
+        assertEquals(allProducers(), inSnapshots());
     }
 
     @Test
-    void many_small_logs_that_load_first_add_no_more(@TempDir Path folder) throws IOException {
-        fillSnapshots();
-        for (int i = 0; i < 60; i++) {
-            logs.add(0, new LogOnDisk(folder, "small-" + i));
-            logs.get(0).load(budget);
-            addProducers(logs.get(0), 50);
+    void a_broker_without_a_guard_judges_all_logs_by_the_state_when_its_shutdown_began() throws IOException {
+        fillToStockLimit();
+        fillToStockLimit();
+        stop();
+        budget = new FakeMachine().budget();
+        for (LogOnDisk log : logs) {
+            log.load(budget);
         }
-        crash();
-        // Loads pack only an eighth above the budget.
-        assertTrue(held <= BOUND + Simulation.UNPACKED * 9 / 8, "they hold " + held);
+        budget.stopUnguarded();
+        for (LogOnDisk log : logs) {
+            log.close();
+        }
+        assertSplitFairly();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6})
-    void any_order_of_rolls_stops_and_crashes_keeps_the_bound_and_all_entries(int seed) throws IOException {
+    void any_order_of_rolls_stops_and_crashes_keeps_all_entries_and_each_stop_its_promise(int seed) throws IOException {
         Random random = new Random(seed);
-        for (int step = 0; step < 60; step++) {
+        while (allProducers() < STOCK * 4 / 3) {
             Collections.shuffle(logs, random);
             LogOnDisk log = logs.get(0);
             int dice = random.nextInt(20);
             if (dice < 8) {
-                addProducers(log, random.nextInt(random.nextBoolean() ? 60 : 600));
+                addProducers(log, random.nextInt(random.nextBoolean() ? 60 : 1_200));
             } else if (dice < 10) {
                 log.write(0, producers.getOrDefault(log, 0));
-            } else if (dice < 18) {
-                roll(log);
+            } else if (dice < 16) {
+                log.roll();
             } else if (dice < 19) {
                 stop();
+                long held = inSnapshots();
+                assertTrue(
+                        allProducers() <= STOCK ? held == allProducers() : held <= UNPACKED,
+                        "the snapshots hold " + held + " of " + allProducers());
                 start();
             } else {
-                crash();
+                start();
             }
         }
-        stop();
-        assertTrue(producers.values().stream().mapToInt(count -> count).sum() > BOUND);
-    }
-
-    @ParameterizedTest(name = "{0} new partitions without a snapshot")
-    @ValueSource(ints = {0, LOGS / 2})
-    void a_partition_that_has_left_gives_its_share_back(int created) throws IOException {
-        fillSnapshots();
-        for (int i = 0; i < created; i++) {
-            FakeLog log = new FakeLog("new-" + i);
-            budget.events().opened(log.in(budget), log, () -> false);
-        }
-        List<LogOnDisk> leaving = logs.subList(0, LOGS / 2);
-        leaving.forEach(log -> budget.events().closed(log.log.in(budget)));
-        leaving.clear();
-        addProducers(logs.get(0), Simulation.UNPACKED / 2);
-        // Without packed entries, a log's snapshot is whole whatever the accounts say.
-        probe().packer().packDownTo(0);
-        roll(logs.get(0));
-        assertEquals(Simulation.UNPACKED / 2, logs.get(0).entriesInSnapshot());
     }
 }

@@ -32,7 +32,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class SnapshotsTest {
-    private static final int ENTRIES = 5_000;
+    private static final int ENTRIES = 7_000;
     private static final long OPEN_ID = 1_000_000;
 
     private final Lines lines = new Lines();
@@ -210,7 +210,7 @@ class SnapshotsTest {
         assertEquals(ENTRIES, disk.log.entries());
         List<String> said = lines.soFar().subList(before, lines.soFar().size());
         assertEquals(1, said.size(), said.toString());
-        assertTrue(said.get(0).startsWith("Tollgate has loaded 4999 packed entries of orders-"), said.get(0));
+        assertTrue(said.get(0).startsWith("Tollgate has loaded 6999 packed entries of orders-"), said.get(0));
     }
 
     @ParameterizedTest
@@ -266,7 +266,7 @@ class SnapshotsTest {
         probe().join(new GuardedBroker(machine, user -> ""));
         probe().tick();
         String line = lines.soFar().get(1);
-        assertTrue(line.startsWith("Tollgate packs producers: ") && line.contains("took 2.1 MB"), line);
+        assertTrue(line.startsWith("Tollgate packs producers: ") && line.contains("took 3.0 MB"), line);
     }
 
     @Test
