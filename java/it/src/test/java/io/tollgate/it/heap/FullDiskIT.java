@@ -76,11 +76,10 @@ class FullDiskIT {
     }
 
     @Test
-    void only_the_entries_of_the_packed_files_are_lost_if_those_do_not_fit() throws Exception {
+    void kafka_replays_the_log_if_not_even_the_packed_files_fit() throws Exception {
         recoverWithFreeMb(2);
-        heap.assertLine("Tollgate cannot write", "must stay free for Kafka");
-        heap.assertLine("Tollgate has lost packed producers", "WARN");
-        assertEquals(LOGS * PRODUCERS, broker.producerIdCount() + heap.get("Forgotten"));
+        heap.assertLine("Tollgate cannot write", "must stay free for Kafka", "That snapshot stays empty");
+        assertEquals(LOGS * PRODUCERS, broker.producerIdCount());
     }
 
     private static void recoverWithFreeMb(long freeMb) throws Exception {

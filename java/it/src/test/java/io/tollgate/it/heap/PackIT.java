@@ -130,9 +130,8 @@ class PackIT {
 
     @Test
     @Order(6)
-    void a_missing_a_damaged_and_a_stale_file_cost_only_their_own_entries() throws Exception {
+    void a_missing_a_damaged_and_a_stale_file_make_kafka_replay_the_log() throws Exception {
         addProducers(100);
-        long records = heap.records();
         broker.stop();
         Files.delete(latestPackedFile(1));
         byte[] damaged = Files.readAllBytes(latestPackedFile(2));
@@ -143,15 +142,7 @@ class PackIT {
         for (int partition = 1; partition <= 3; partition++) {
             heap.assertLine(LOST + FLOODED + "-" + partition, "WARN");
         }
-        assertEquals(3, heap.lines(LOST).size());
-        long said = heap.lines(LOST).stream()
-                .mapToLong(line -> Long.parseLong(line.replaceFirst(".* (\\d+) other entries are forgotten.*", "$1")))
-                .sum();
-        assertEquals(entriesAdded() - broker.producerIdCount(), said);
-        assertEquals(said, heap.get("Forgotten"));
-        assertEquals(List.of(), heap.lines("Failed to load producer snapshot"));
-        assertEquals(OPEN_TRANSACTIONS, heap.openTransactions());
-        assertEquals(records, heap.records());
+        assertNoRetryIsStored();
     }
 
     @Test
@@ -185,8 +176,13 @@ class PackIT {
         return (nextId - FIRST_ID) * PARTITIONS + OPEN_TRANSACTIONS.size();
     }
 
-    /** Sends the first batches again, and a sample of all others. */
     private static void assertNothingIsLost() throws Exception {
+        assertNoRetryIsStored();
+        assertEquals(List.of(), heap.lines(LOST));
+    }
+
+    /** Sends the first batches again, and a sample of all others. */
+    private static void assertNoRetryIsStored() throws Exception {
         assertEquals(entriesAdded(), broker.producerIdCount());
         long records = heap.records();
         try (BatchSender client = heap.connect(2)) {
@@ -202,7 +198,6 @@ class PackIT {
         for (String attribute : List.of("HeapRefusals", "Forgotten", "HeapStep", "Faults")) {
             assertEquals(0, heap.get(attribute), attribute);
         }
-        assertEquals(List.of(), heap.lines(LOST));
     }
 
     private static Path latestPackedFile(int partition) throws IOException {

@@ -8,9 +8,11 @@ import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.DamagedException;
 import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.pack.PackedFolder;
+import io.tollgate.kafka.pack.SplitSnapshot;
+import io.tollgate.kafka.pack.UnusableFileException;
 import java.io.File;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 
@@ -33,16 +35,15 @@ public final class SnapshotCallbacks {
             return budget().snapshots().write(log, file.toPath(), syncsNow) ? null : entries;
         } catch (RuntimeException | LinkageError e) {
             budget().addFault(e);
-            // This snapshot misses most packed entries, but the log can go on.
-            Map<Long, ?> listed =
-                    log.state().producers().copy(budget().snapshots().maxListed());
-            if (listed.size() < entries.size()) {
-                AgentLog.warn("Tollgate has lost packed producers in " + file + ": it could not write them (" + e
-                        + "). They are forgotten if Kafka loads this snapshot. Please report this error");
+            // Kafka's writer does not truncate the file, so it must be empty in either case.
+            PackedFolder.leaveEmpty(file.toPath());
+            if (log.state().producers().packed().isEmpty()) {
+                return entries;
             }
-            // Kafka's writer does not truncate the file.
-            Files.deleteIfExists(file.toPath());
-            return listed;
+            // Kafka's writer would unpack all entries at once.
+            AgentLog.warn("Tollgate cannot write " + file + " (" + e + "). That snapshot stays empty, so Kafka"
+                    + " rebuilds the producers from the log when it needs them. Please report this error");
+            return null;
         }
     }
 
@@ -70,13 +71,19 @@ public final class SnapshotCallbacks {
         try {
             List<PackedEntry> open = search.read(file.toPath());
             return open == null ? null : KafkaEntries.fromPacked(open);
+        } catch (UnusableFileException e) {
+            throw KafkaEntries.unusableSnapshot("Tollgate cannot use " + e.file() + ", because " + e.getMessage());
         } catch (DamagedException e) {
             throw KafkaEntries.unusableSnapshot("Snapshot is corrupt: " + e.getMessage());
         } catch (RuntimeException | LinkageError e) {
             budget().addFault(e);
-            AgentLog.warn("Tollgate has lost packed producers in " + file + ", if it had any: it could not read them ("
-                    + e + "). Please report this error");
-            return null;
+            SplitSnapshot snapshot = SplitSnapshot.open(file.toPath());
+            if (snapshot == null || !snapshot.isSplit()) {
+                return null;
+            }
+            AgentLog.warn("Tollgate has lost packed producers in " + file + ": it could not read them (" + e
+                    + "). Kafka rebuilds them from an older snapshot and the log. Please report this error");
+            throw KafkaEntries.unusableSnapshot("Tollgate could not read its packed producers");
         }
     }
 

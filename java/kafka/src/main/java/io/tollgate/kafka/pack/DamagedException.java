@@ -4,7 +4,7 @@ package io.tollgate.kafka.pack;
  * Thrown when a file or a block does not have its format. The message says what is wrong, and is
  * worded to follow a colon in a log message.
  */
-public final class DamagedException extends RuntimeException {
+public class DamagedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     DamagedException(String message) {

@@ -1,8 +1,14 @@
 package io.tollgate.kafka.pack;
 
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
 import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.pack.KafkaSnapshot.Link;
+import java.io.File;
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -234,12 +240,19 @@ public final class PackedFolder {
     }
 
     /**
-     * Writes a snapshot that links to a packed file, but does not write that file. This is the
-     * fallback for a full or failing disk. A later load reports the packed file as missing.
+     * Leaves a snapshot without a byte, for entries that cannot be saved. It takes no disk space,
+     * and Kafka discards it as corrupt.
      */
-    public synchronized void writeWithoutFile(Path snapshot, Selection selection, int number, boolean sync)
-            throws IOException {
-        KafkaSnapshot.write(snapshot, linkOf(selection, number), selection.chosen(), sync);
+    public static void leaveEmpty(Path snapshot) throws IOException {
+        try (FileChannel file = FileChannel.open(snapshot, CREATE, WRITE, TRUNCATE_EXISTING)) {
+            file.force(true);
+        }
+    }
+
+    /** Whether the snapshot at this offset exists, and was {@linkplain #leaveEmpty left empty}. */
+    public boolean isEmptyAt(long offset) {
+        File snapshot = Listing.snapshot(directory.get(), offset).toFile();
+        return snapshot.isFile() && snapshot.length() == 0;
     }
 
     /** Returns the snapshot at this offset, or null if there is none in a format that is known. */
@@ -254,24 +267,25 @@ public final class PackedFolder {
      *
      * @param number a random number, which ties the packed file to this snapshot
      */
-    public synchronized void replace(SplitSnapshot snapshot, Selection selection, int number) throws IOException {
-        replace(snapshot, temporary -> write(temporary, snapshot.offset(), selection, number, true));
+    public synchronized void replace(long offset, Selection selection, int number) throws IOException {
+        replace(offset, temporary -> write(temporary, offset, selection, number, true));
     }
 
     /** Writes an existing snapshot again, with all entries. A crash leaves the old or the new one. */
-    public synchronized void replaceWithWhole(SplitSnapshot snapshot, ImmutableEntries entries) throws IOException {
-        replace(snapshot, temporary -> writeWhole(temporary, entries, true));
+    public synchronized void replaceWithWhole(long offset, ImmutableEntries entries) throws IOException {
+        replace(offset, temporary -> writeWhole(temporary, entries, true));
     }
 
-    private void replace(SplitSnapshot snapshot, SnapshotWriter writer) throws IOException {
-        Path temporary = Listing.temporary(snapshot.path().getParent());
+    private void replace(long offset, SnapshotWriter writer) throws IOException {
+        Path snapshot = Listing.snapshot(directory.get(), offset);
+        Path temporary = Listing.temporary(snapshot.getParent());
         // The cleaner may still have an earlier temporary file open, and must not rename this one.
         version++;
         Files.deleteIfExists(temporary);
         try {
             writer.writeTo(temporary);
-            Files.move(temporary, snapshot.path(), StandardCopyOption.ATOMIC_MOVE);
-            FileParts.sync(snapshot.path().getParent());
+            Files.move(temporary, snapshot, StandardCopyOption.ATOMIC_MOVE);
+            FileParts.sync(snapshot.getParent());
         } catch (IOException e) {
             deleteQuietly(temporary, e);
             throw e;

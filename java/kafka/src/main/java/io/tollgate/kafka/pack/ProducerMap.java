@@ -8,7 +8,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -451,16 +450,6 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     @Override
     public Collection<E> values() {
         return isExpiring ? unpacked().values() : new View<>(Entry::getValue);
-    }
-
-    /**
-     * Returns a new map with all unpacked entries, and up to {@code maxPacked} of the packed ones.
-     * The caller must hold the log's lock.
-     */
-    public Map<Long, E> copy(int maxPacked) {
-        Map<Long, E> copy = new HashMap<>();
-        newIterator(maxPacked).forEachRemaining(entry -> copy.put(entry.getKey(), entry.getValue()));
-        return copy;
     }
 
     private synchronized Map<Long, E> unpacked() {

@@ -47,10 +47,6 @@ public final class SplitSnapshot {
         return (bytes - bytesFor(0)) / KafkaSnapshot.ENTRY_BYTES;
     }
 
-    Path path() {
-        return snapshot.path();
-    }
-
     public long offset() {
         return Listing.offsetOf(snapshot.path());
     }

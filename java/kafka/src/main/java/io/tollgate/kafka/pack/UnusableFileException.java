@@ -5,9 +5,9 @@ import java.nio.file.Path;
 /**
  * Thrown when a {@link PackedFile} is missing, damaged, unreadable or too new. The message says
  * which, and is worded to follow "because". This is not an IOException, so that Kafka can never
- * take it for a failure of its own log directory.
+ * take it for a failure of its own log directory, or delete segments for it.
  */
-public final class UnusableFileException extends Exception {
+public final class UnusableFileException extends DamagedException {
     private static final long serialVersionUID = 1L;
 
     private final transient Path file;

@@ -118,24 +118,22 @@ class ChangedKafkaTest {
     }
 
     @Test
-    void after_an_internal_error_kafka_writes_the_snapshot_with_the_open_transactions() throws Exception {
-        new ChangedKafka(Snapshots.class.getName(), "writeSplit", call("freeze", "gone"))
+    void after_an_internal_error_no_snapshot_is_left_that_lacks_entries() throws Exception {
+        new ChangedKafka(Snapshots.class.getName(), "save", call("freeze", "gone"))
                 .run(Inside.class, "failToWrite", folder);
-        assertLossIsLogged("it could not write them");
+        assertLogged("Tollgate cannot write", "That snapshot stays empty");
     }
 
     @Test
-    void after_an_internal_error_kafka_loads_its_snapshot_into_an_empty_map() throws Exception {
+    void after_an_internal_error_kafka_discards_a_split_snapshot() throws Exception {
         new ChangedKafka(SnapshotLoads.class.getName(), "readSnapshot", call("reserveBuffer", "gone"))
                 .run(Inside.class, "failToLoad", folder);
-        assertLossIsLogged("it could not read them");
+        assertLogged("Tollgate has lost packed", "it could not read them");
     }
 
-    private void assertLossIsLogged(String why) {
+    private void assertLogged(String beginning, String why) {
         List<String> said = lines.soFar();
-        assertTrue(
-                said.stream().anyMatch(line -> line.startsWith("Tollgate has lost packed") && line.contains(why)),
-                said.toString());
+        assertTrue(said.stream().anyMatch(line -> line.startsWith(beginning) && line.contains(why)), said.toString());
     }
 
     @Test
@@ -233,6 +231,8 @@ class ChangedKafkaTest {
             PackedEntry link = new PackedEntry(NONE, (short) NONE, NONE, 0, NONE, new long[] {1, NOW_MS, 500, 0});
             ProducerStateManager.writeSnapshot(
                     folder.resolve("00000000000000000010.snapshot").toFile(), Map.of(-1L, entryOf(link)), false);
+            // A recovery loads it twice, and the loss counts once.
+            manager(folder).truncateAndReload(0, 10, NOW_MS);
             manager(folder).truncateAndReload(0, 10, NOW_MS);
         }
 
@@ -249,8 +249,7 @@ class ChangedKafkaTest {
 
             ProducerStateManager restarted = manager(folder);
             restarted.truncateAndReload(0, 30_000, NOW_MS);
-            assertEquals(0, restarted.firstUndecidedOffset().orElseThrow());
-            assertTrue(restarted.lastEntry(20_000).isPresent());
+            assertEquals(0, restarted.mapEndOffset(), "where the replay begins");
         }
 
         static void failToLoad(Path folder) throws IOException {
@@ -260,8 +259,8 @@ class ChangedKafkaTest {
                     .write(folder.resolve("00000000000000001000.snapshot"), new Selection(entries, 1), 1, false);
             ProducerStateManager manager = manager(folder);
             manager.truncateAndReload(0, 1_000, NOW_MS);
-            assertEquals(0, manager.firstUndecidedOffset().orElseThrow());
-            assertEquals(1, manager.activeProducers().size());
+            assertEquals(0, manager.mapEndOffset(), "where the replay begins");
+            assertEquals(0, manager.activeProducers().size());
         }
 
         static void truncateSlowly(Path folder) throws Exception {

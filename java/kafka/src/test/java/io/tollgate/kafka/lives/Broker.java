@@ -248,7 +248,7 @@ final class Broker {
             // A snapshot that was written again may have a stale file beside it.
             SnapshotCopy snapshot = SnapshotCopy.of(Partition.snapshot(partition.guardedFolder, offset));
             boolean needsFile = snapshot.isSplit() && !Disk.isStale(file, snapshot);
-            boolean hasFailed = twins.guardedDisk.harmed.has(file, Excuse.FAILED_SYNC);
+            boolean hasFailed = twins.guardedDisk.harmed.has(file, Excuse.UNSYNCED_FILE);
             if (needsFile
                     && !twins.guardedDisk.isSynced(file)
                     && !twins.excuses.useIf(hasFailed, Excuse.UNSYNCED_FILE)) {
@@ -437,12 +437,13 @@ final class Broker {
             twins.saw(line.replaceFirst("^(Tollgate( [a-z]+){1,4}).*", "$1"), line.startsWith("Tollgate") ? 1 : 0);
             twins.saw("room left for Kafka", line.contains("must stay free for Kafka") ? 1 : 0);
         }
+        losses.findDiscarded(lines);
         if (agent != null) {
             if (agent.faults() > 0 || lines.stream().anyMatch(line -> line.startsWith("Tollgate internal error"))) {
                 throw new AssertionError("the agent has had an internal error");
             }
             harm.read(lines);
-            losses.find(agent, lines, harm);
+            losses.findForgotten(agent, harm);
         } else if (!wasSafeToRemove) {
             partitions.forEach(one -> losses.findWithoutAgent(one, Excuse.START_WITHOUT_AGENT));
         } else if (withDamagedSnapshot != null) {

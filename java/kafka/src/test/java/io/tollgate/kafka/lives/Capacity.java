@@ -13,14 +13,16 @@ final class Capacity {
     private static final int BLOCK_BYTES = 4_096;
 
     private final Disk disk;
-    private final long ofAgentAtFirst;
+
+    /** The agent's files at first, and those with which a roll or a stop has saved a snapshot. */
+    private long allowedToAgent;
     /** For snapshots and the agent's files. */
     private long bytes;
 
     Capacity(Disk disk, long freeBytes) throws IOException {
         this.disk = disk;
-        ofAgentAtFirst = used(Disk::isOfAgent);
-        bytes = ofAgentAtFirst + used(Disk::isSnapshot) + freeBytes;
+        allowedToAgent = used(Disk::isOfAgent);
+        bytes = allowedToAgent + used(Disk::isSnapshot) + freeBytes;
     }
 
     long free() throws IOException {
@@ -30,9 +32,10 @@ final class Capacity {
     void grow(Path file, long fromBytes, long toBytes) throws IOException {
         long growth = inBlocks(toBytes) - inBlocks(fromBytes);
         if (!Disk.isSnapshot(file) && !Disk.isOfAgent(file) || growth <= free()) {
+            allowedToAgent += Disk.isPacked(file) && !disk.isLoading ? Math.max(0, growth) : 0;
             return;
         }
-        if (Disk.isOfAgent(file) || ofAgentAtFirst + used(Disk::isSnapshot) + growth <= bytes) {
+        if (Disk.isOfAgent(file) || allowedToAgent + used(Disk::isSnapshot) + growth <= bytes) {
             throw new IOException("No space left on device for " + file);
         }
         bytes += growth - free();

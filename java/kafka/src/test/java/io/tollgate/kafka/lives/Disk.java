@@ -1,5 +1,7 @@
 package io.tollgate.kafka.lives;
 
+import io.tollgate.kafka.lives.Loads.Attempt;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -51,12 +53,12 @@ public final class Disk {
 
     private static final Map<Path, Disk> BY_ROOT = new ConcurrentHashMap<>();
 
+    /** The attempt to load a snapshot that the current thread makes. */
+    private static final ThreadLocal<Attempt> LOADING = new ThreadLocal<>();
+
     final Path root;
     final HarmedFiles harmed = new HarmedFiles();
-    /** The snapshots that Kafka's own code has loaded in this step. */
-    final List<SnapshotCopy> loaded = new ArrayList<>();
-    /** Those, and the ones that anybody has opened. */
-    final List<SnapshotCopy> opened = new ArrayList<>();
+    final Loads loads;
 
     /** Null, or what goes wrong now. */
     Fault fault;
@@ -84,6 +86,7 @@ public final class Disk {
     Disk(Path root, Excuses excuses) throws IOException {
         this.excuses = excuses;
         this.root = Files.createDirectories(root);
+        loads = new Loads(root);
         BY_ROOT.put(root, this);
     }
 
@@ -147,8 +150,7 @@ public final class Disk {
     }
 
     void endStep() {
-        loaded.clear();
-        opened.clear();
+        loads.endStep();
         harmed.endStep();
         isLoading = false;
     }
@@ -273,7 +275,7 @@ public final class Disk {
         }
         if (call == Call.CREATE && isSnapshot(file) && capacity != null) {
             hasMetTrouble = true;
-            if (isNearlyFull) {
+            if (isNearlyFull && isLoading) {
                 harmed.add(file, Excuse.FULL_DISK);
             }
         }
@@ -286,7 +288,7 @@ public final class Disk {
     private void noteFailure(Call call, Path file) throws IOException {
         // A sync opens its file for reading first.
         if (call == Call.SYNC || call == Call.READ && !isSynced(file)) {
-            harmed.add(file, Excuse.FAILED_SYNC);
+            harmed.add(file, Excuse.UNSYNCED_FILE);
         }
         if (call == Call.READ) {
             harmed.add(file, Excuse.FAILED_READ);
@@ -368,6 +370,19 @@ public final class Disk {
         }
     }
 
+    /** Kafka calls this before it reads a snapshot to load it. */
+    public static void willLoad(File snapshot) throws IOException {
+        Disk disk = of(snapshot.toPath());
+        LOADING.set(disk == null ? null : disk.loads.begin(SnapshotCopy.of(snapshot.toPath())));
+    }
+
+    /** Kafka calls this if that read has thrown nothing. */
+    public static void hasLoaded() {
+        if (LOADING.get() != null) {
+            LOADING.get().hasSucceeded = true;
+        }
+    }
+
     // Kafka and the agent call these in place of the JDK's methods.
 
     public static FileChannel open(Path file, OpenOption... options) throws IOException {
@@ -378,20 +393,12 @@ public final class Disk {
         boolean writes =
                 List.of(options).contains(StandardOpenOption.WRITE) && !(isSegment(file) && Files.exists(file));
         disk.before(writes ? Call.CREATE : Call.READ, file);
-        if (!writes && isSnapshot(file)) {
-            disk.opened.add(SnapshotCopy.of(file));
-        }
         return new WatchedChannel(FileChannel.open(file, options), file, disk);
     }
 
     public static byte[] readAllBytes(Path file) throws IOException {
         Disk disk = of(file);
-        if (disk != null && isSnapshot(file)) {
-            SnapshotCopy copy = SnapshotCopy.of(file);
-            disk.loaded.add(copy);
-            disk.opened.add(copy);
-        }
-        return Files.readAllBytes(file);
+        return disk != null && disk.loads.findsDamage(file) ? new byte[0] : Files.readAllBytes(file);
     }
 
     public static Path move(Path from, Path to, CopyOption... options) throws IOException {

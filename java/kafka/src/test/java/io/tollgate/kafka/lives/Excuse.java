@@ -29,8 +29,8 @@ enum Excuse {
     FETCHED_REQUEST(25),
     /** The two cleaners would keep different batches. */
     NO_COMPACTION(7),
-    /** A lost file has left only one twin without entries, so it alone would replay nothing. */
-    EMPTY_AFTER_LOST_FILE(1),
+    /** A rollback has left only one twin without entries, so it alone would replay nothing. */
+    EMPTY_AFTER_ROLLBACK(1),
     /** Kafka cannot replay a non-transactional batch within its producer's open transaction. */
     NEITHER_STARTS(1),
     /** The cleaner fails on a torn segment before the log's start, which Kafka never recovers. */
@@ -52,34 +52,25 @@ enum Excuse {
     /** A start has replayed a batch whose time has expired, and removed that entry at once. */
     EXPIRED_IN_REPLAY(1),
 
-    // Lost files:
+    // Entries that a rollback loses:
     /** Kafka alone loads only its own part of a split snapshot. */
     START_WITHOUT_AGENT(26),
     /** The same after a safe stop, because Kafka falls back from a damaged snapshot to an older. */
     DAMAGE_AFTER_SAFE_STOP(1),
+
+    // Snapshots that Kafka discards. The stock twin's is then damaged, and no entry is excused:
     /** The life has changed or deleted this file. */
     DAMAGED_FILE(14),
     /** A read of this file has failed in this step. */
     FAILED_READ(8),
-    /** A sync of this file has failed, and later the power. */
-    FAILED_SYNC(1),
-    /** The disk was nearly full when this file was due. */
+    /** The disk was nearly full when a load had to write this snapshot. */
     FULL_DISK(27),
     /** A disk error kept the agent from saving this file from the cleaner's unfinished swap. */
     ERROR_IN_SWAP(1),
     /** Kafka has finished such a swap without the agent. */
     SWAP_WITHOUT_AGENT(1),
-    /** The power failed before the sync of this file, and no segment is left to replay. */
-    ONLY_UNSYNCED_COPY(1),
-    /** The same with segments left. It excuses the log message, but no entry. */
+    /** The power failed before the sync of this file. */
     TORN_FILE(1),
-    /**
-     * A crash has cost only one twin an index, so only that one loads this snapshot. It excuses the
-     * count in the log message, but no entry.
-     */
-    INDEX_OF_ONE_TWIN(1),
-    /** A recovery has forgotten entries and lost a file, so that file counts for fewer. */
-    LOSS_AFTER_FORGETTING(2),
 
     // Files on a bad disk:
     /** The recovery point has passed a file whose sync has failed. */

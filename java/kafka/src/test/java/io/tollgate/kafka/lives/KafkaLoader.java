@@ -19,6 +19,7 @@ import net.bytebuddy.jar.asm.Type;
  */
 final class KafkaLoader extends URLClassLoader {
     private static final String SHARED = KafkaLoader.class.getPackageName();
+    private static final String DISK = Type.getInternalName(Disk.class);
     private static final Set<String> DISK_CALLS = Set.of(
             "java/nio/channels/FileChannel.open(Ljava/nio/file/Path;[Ljava/nio/file/OpenOption;)",
             "java/nio/file/Files.move(Ljava/nio/file/Path;Ljava/nio/file/Path;[Ljava/nio/file/CopyOption;)",
@@ -82,8 +83,20 @@ final class KafkaLoader extends URLClassLoader {
                 public void visitMethodInsn(int opcode, String owner, String method, String type, boolean isInterface) {
                     boolean isOfDisk =
                             DISK_CALLS.contains(owner + "." + method + type.substring(0, type.indexOf(')') + 1));
-                    super.visitMethodInsn(
-                            opcode, isOfDisk ? Type.getInternalName(Disk.class) : owner, method, type, isInterface);
+                    boolean isLoad = name.equals("loadFromSnapshot") && method.equals("readSnapshot");
+                    if (isLoad) {
+                        super.visitInsn(Opcodes.DUP);
+                        super.visitMethodInsn(Opcodes.INVOKESTATIC, DISK, "willLoad", "(Ljava/io/File;)V", false);
+                    }
+                    super.visitMethodInsn(opcode, isOfDisk ? DISK : owner, method, type, isInterface);
+                    if (isLoad) {
+                        super.visitMethodInsn(Opcodes.INVOKESTATIC, DISK, "hasLoaded", "()V", false);
+                    }
+                }
+
+                @Override
+                public void visitMaxs(int stack, int locals) {
+                    super.visitMaxs(stack + 1, locals);
                 }
             };
         }

@@ -1,8 +1,8 @@
 package io.tollgate.kafka.lives;
 
-import java.io.IOException;
+import io.tollgate.kafka.lives.Loads.Attempt;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -10,17 +10,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds out after each step which producers the guarded twin has forgotten. Each loss needs a cause
- * that the manual names, a log message, and its count.
+ * Finds out after each step which producers the guarded twin has forgotten, and which snapshots it
+ * has discarded. Each loss needs a cause that the manual names, and a log message. Forgetting also
+ * needs its count. A discarded snapshot excuses no entry: see {@link Loads}.
  */
 final class Losses {
     private static final Pattern LOST =
-            Pattern.compile("Tollgate has lost packed producers of (\\S+): it cannot use (\\S+),"
-                    + " .* (\\d+) other entries.* offset (\\d+)");
-
+            Pattern.compile("Tollgate has lost packed producers of \\S+: it cannot use (\\S+), .* offset (\\d+)");
     /** Each of these alone can cost a file. */
-    private static final List<Excuse> CAUSES = List.of(
-            Excuse.FAILED_READ, Excuse.DAMAGED_FILE, Excuse.FULL_DISK, Excuse.ERROR_IN_SWAP, Excuse.SWAP_WITHOUT_AGENT);
+    private static final List<Excuse> CAUSES =
+            List.of(Excuse.FAILED_READ, Excuse.DAMAGED_FILE, Excuse.ERROR_IN_SWAP, Excuse.SWAP_WITHOUT_AGENT);
 
     private final Twins twins;
     private final List<Partition> partitions;
@@ -42,27 +41,33 @@ final class Losses {
 
     /** Kafka alone loads only its own part of a split snapshot. */
     void findWithoutAgent(Partition partition, Excuse excuse) {
-        for (SnapshotCopy loaded : twins.guardedDisk.loaded) {
-            if (loaded.path().startsWith(partition.guardedFolder)) {
-                for (Set<Long> ids : leftOut(partition, Partition.offsetOf(loaded.path()))) {
+        for (SnapshotCopy own : loaded(twins.guardedDisk, partition.guardedFolder)) {
+            for (SnapshotCopy whole : loaded(twins.stockDisk, partition.stockFolder)) {
+                if (own.isSplit() && own.path().endsWith(whole.path().getFileName())) {
+                    Set<Long> ids = whole.producerIds();
+                    ids.removeAll(own.producerIds());
                     twins.excuses.use(excuse);
-                    partition.lostFile(ids);
+                    partition.loadedWithoutAgent(ids);
                 }
             }
         }
     }
 
-    void find(Agent agent, List<String> lines, Harm harm) throws IOException {
-        List<Matcher> lostFiles =
-                lines.stream().map(LOST::matcher).filter(Matcher::matches).toList();
-        long inFiles = lostFiles.stream()
-                .mapToLong(lost -> Long.parseLong(lost.group(3)))
-                .sum();
-        long forHeap = agent.forgotten() - counted - inFiles;
+    /** A recovery may write a snapshot anew, so the list may have several versions of one. */
+    private static List<SnapshotCopy> loaded(Disk disk, Path folder) {
+        return disk.loads.all().stream()
+                .filter(attempt -> attempt.hasSucceeded)
+                .map(attempt -> attempt.snapshot)
+                .filter(snapshot -> snapshot.path().startsWith(folder))
+                .distinct()
+                .toList();
+    }
+
+    void findForgotten(Agent agent, Harm harm) {
+        long forHeap = agent.forgotten() - counted;
         counted = agent.forgotten();
         boolean wereActive = agent.forgottenEarly() > countedEarly;
         countedEarly = agent.forgottenEarly();
-        // First, because a recovery may forget entries before it writes the snapshot that it loads.
         Agent.Removed removed = agent.takeRemoved();
         if (forHeap != 0) {
             harm.checkForgetting(
@@ -72,86 +77,54 @@ final class Losses {
                     wereActive);
             thresholds.check(removed.maxPackedBytes(), harm.budgetBytes(), wereActive);
             forgottenForHeap(removed.ids(), forHeap);
-            twins.excuses.useIf(!lostFiles.isEmpty(), Excuse.LOSS_AFTER_FORGETTING);
-        }
-        for (Matcher lost : lostFiles) {
-            lostFile(
-                    named(lost.group(1)),
-                    Path.of(lost.group(2)),
-                    Long.parseLong(lost.group(4)),
-                    Long.parseLong(lost.group(3)));
         }
     }
 
-    private void lostFile(Partition partition, Path file, long offset, long count) throws IOException {
-        if (isExcused(partition, file, offset)) {
-            List<Set<Long>> leftOut = leftOut(partition, offset);
-            boolean isOfOneTwin = versions(twins.stockDisk.loaded, partition.stockFolder, offset)
-                    .isEmpty();
-            if (twins.excuses.useIf(isOfOneTwin, Excuse.INDEX_OF_ONE_TWIN)) {
-                return;
+    /** Checks the cause of each snapshot that Kafka has discarded because of the agent. */
+    void findDiscarded(List<String> lines) {
+        Disk disk = twins.guardedDisk;
+        Iterator<Matcher> messages =
+                lines.stream().map(LOST::matcher).filter(Matcher::matches).iterator();
+        for (Attempt attempt : disk.loads.all()) {
+            Path snapshot = attempt.snapshot.path();
+            if (!attempt.hasFailedForAgent()) {
+                continue;
             }
-            checkCount(
-                    leftOut.stream()
-                            .mapToLong(ids -> withoutGap(partition, ids))
-                            .min()
-                            .orElseThrow(),
-                    count);
-            leftOut.forEach(partition::lostFile);
-        } else if (!twins.excuses.useIf(twins.guardedDisk.wasTorn(file), Excuse.TORN_FILE)) {
-            throw new AssertionError("the agent misses " + file + ", although no error has hit that file");
+            if (attempt.snapshot.isEmpty()) {
+                checkEmpty(snapshot);
+                continue;
+            }
+            Matcher message = messages.hasNext() ? messages.next() : null;
+            if (message == null || Long.parseLong(message.group(2)) != Partition.offsetOf(snapshot)) {
+                throw new AssertionError("Kafka discards " + snapshot + ", and the agent's log does not say why");
+            }
+            checkLost(Path.of(message.group(1)));
         }
-        // Kafka may load a torn file to rebuild an index. That excuses nobody, because the recovery
-        // then begins at an older snapshot.
+        if (messages.hasNext()) {
+            throw new AssertionError(
+                    "Kafka has loaded a snapshot although " + messages.next().group(1) + " is lost");
+        }
     }
 
-    private boolean isExcused(Partition partition, Path file, long offset) throws IOException {
+    private void checkEmpty(Path snapshot) {
+        Disk disk = twins.guardedDisk;
+        boolean hasCause = disk.wasTorn(snapshot)
+                || twins.excuses.useIf(disk.harmed.has(snapshot, Excuse.FULL_DISK), Excuse.FULL_DISK);
+        if (!hasCause) {
+            throw new AssertionError(snapshot + " is empty, although its disk had space");
+        }
+    }
+
+    private void checkLost(Path file) {
         Disk disk = twins.guardedDisk;
         for (Excuse cause : CAUSES) {
             if (twins.excuses.useIf(disk.harmed.has(file, cause), cause)) {
-                return true;
+                return;
             }
         }
-        boolean isTornAfterError = disk.wasTorn(file) && disk.harmed.has(file, Excuse.FAILED_SYNC);
-        return twins.excuses.useIf(isTornAfterError, Excuse.FAILED_SYNC)
-                || twins.excuses.useIf(wasOnlyUnsyncedCopy(partition, file, offset), Excuse.ONLY_UNSYNCED_COPY);
-    }
-
-    /**
-     * Retention has deleted the older segments before Kafka's flush, and then the power has failed.
-     * That can cost the stock twin the same entries, because its snapshot had no sync either.
-     */
-    private boolean wasOnlyUnsyncedCopy(Partition partition, Path file, long offset) throws IOException {
-        return twins.guardedDisk.wasTorn(file)
-                && twins.stockDisk.wasTorn(Partition.snapshot(partition.stockFolder, offset))
-                && Partition.files(partition.guardedFolder, Disk::isSegment).stream()
-                        .allMatch(segment -> Partition.offsetOf(segment) >= offset);
-    }
-
-    /**
-     * The producers that the stock twin has loaded from this snapshot, and the other one's lacks. A
-     * recovery may write a snapshot anew, so each version gives a set.
-     */
-    private List<Set<Long>> leftOut(Partition partition, long offset) {
-        List<Set<Long>> leftOut = new ArrayList<>();
-        for (SnapshotCopy whole : versions(twins.stockDisk.loaded, partition.stockFolder, offset)) {
-            for (SnapshotCopy own : versions(twins.guardedDisk.opened, partition.guardedFolder, offset)) {
-                if (own.isSplit()) {
-                    Set<Long> ids = whole.producerIds();
-                    ids.removeAll(own.producerIds());
-                    leftOut.add(ids);
-                }
-            }
+        if (!twins.excuses.useIf(disk.wasTorn(file), Excuse.TORN_FILE)) {
+            throw new AssertionError("the agent misses " + file + ", although no error has hit that file");
         }
-        return leftOut;
-    }
-
-    private static List<SnapshotCopy> versions(List<SnapshotCopy> copies, Path folder, long offset) {
-        Path path = Partition.snapshot(folder, offset);
-        return copies.stream()
-                .filter(copy -> copy.path().equals(path) && copy.isIntact())
-                .distinct()
-                .toList();
     }
 
     private void forgottenForHeap(Map<String, Set<Long>> removed, long count) {

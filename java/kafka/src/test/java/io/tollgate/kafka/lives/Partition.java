@@ -33,7 +33,7 @@ final class Partition {
     Checkpoint checkpoint = new Checkpoint(0, 0);
 
     private final Excuses excuses;
-    private boolean hasLostFile;
+    private boolean wasLoadedWithoutAgent;
 
     // As of the latest comparison:
     private final Set<Long> differing = new HashSet<>();
@@ -63,14 +63,15 @@ final class Partition {
         return !excuses.useIf(!cleanersAgree, Excuse.NO_COMPACTION);
     }
 
-    /** docs/risks.md names this price of a lost file. Forgetting for the heap excuses nothing. */
+    /** docs/risks.md names this price of a rollback. Forgetting for the heap excuses nothing. */
     boolean canBeTruncated() {
-        return !excuses.useIf(hasLostFile && guarded.isEmpty() && !stock.isEmpty(), Excuse.EMPTY_AFTER_LOST_FILE);
+        return !excuses.useIf(
+                wasLoadedWithoutAgent && guarded.isEmpty() && !stock.isEmpty(), Excuse.EMPTY_AFTER_ROLLBACK);
     }
 
-    /** A load has gone without a packed file, or without the agent that reads it. */
-    void lostFile(Set<Long> producerIds) {
-        hasLostFile = true;
+    /** Kafka alone has loaded a split snapshot, which lacks these producers. */
+    void loadedWithoutAgent(Set<Long> producerIds) {
+        wasLoadedWithoutAgent = true;
         forgotten(producerIds);
     }
 

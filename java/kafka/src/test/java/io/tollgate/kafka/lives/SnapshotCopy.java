@@ -25,6 +25,10 @@ record SnapshotCopy(Path path, ByteBuffer bytes) {
         return bytes.limit() >= ENTRIES_AT && bytes.limit() == ENTRIES_AT + (long) ENTRY_BYTES * bytes.getInt(COUNT_AT);
     }
 
+    boolean isEmpty() {
+        return bytes.limit() == 0;
+    }
+
     /** The link is the first entry. */
     boolean isSplit() {
         return isIntact() && bytes.limit() > ENTRIES_AT && bytes.getLong(ENTRIES_AT) == -1;

@@ -36,6 +36,7 @@ final class Twins {
         stockKafka = new KafkaLoader(classPath, false).make("AnyLog$Opener", Log.Opener.class);
         guardedDisk = new Disk(folder.resolve("guarded"), excuses);
         stockDisk = new Disk(folder.resolve("stock"), excuses);
+        stockDisk.loads.follow(guardedDisk.loads);
     }
 
     /** Without a logger, Kafka is silent, and the agent writes to standard error. */

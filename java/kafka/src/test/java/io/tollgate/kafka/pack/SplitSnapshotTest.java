@@ -168,12 +168,11 @@ class SplitSnapshotTest {
     void a_snapshot_keeps_its_entries_if_the_last_step_of_replacing_it_fails() throws Exception {
         List<PackedEntry> entries = Entries.nonTransactionalOnes(0, 300);
         Path path = write(7, entries, 10);
-        SplitSnapshot old = SplitSnapshot.open(path);
         Selection larger = new Selection(new ImmutableEntries(entries, PackedEntries.EMPTY), 100);
         // No file can be renamed over a directory.
         Path aside = Files.move(path, folder.resolve("aside"));
         Files.createDirectory(path);
-        assertThrows(IOException.class, () -> new PackedFolder(() -> folder).replace(old, larger, 1));
+        assertThrows(IOException.class, () -> new PackedFolder(() -> folder).replace(7, larger, 1));
         Files.move(aside, path, StandardCopyOption.REPLACE_EXISTING);
         assertEquals(entries, Stored.load(path));
         assertTrue(Files.notExists(Listing.temporary(folder)));

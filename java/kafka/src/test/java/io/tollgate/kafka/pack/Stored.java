@@ -11,13 +11,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** Reads what a snapshot holds together with its packed files, before anything expires. */
-final class Stored implements Chains.Sink {
+public final class Stored implements Chains.Sink {
     final Map<Long, PackedEntry> entries = new TreeMap<>();
 
     private final Set<Long> sinceFlush = new HashSet<>();
 
     /** Returns the entries of a snapshot and its packed files, sorted by producer ID. */
-    static List<PackedEntry> load(Path file) throws IOException, UnusableFileException {
+    public static List<PackedEntry> load(Path file) throws IOException, UnusableFileException {
         SplitSnapshot snapshot = SplitSnapshot.open(file);
         Stored stored = new Stored();
         if (snapshot.isSplit()) {

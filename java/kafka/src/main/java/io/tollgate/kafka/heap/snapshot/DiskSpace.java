@@ -52,24 +52,7 @@ public final class DiskSpace {
      * @throws IOException if the file would cut into Kafka's disk headroom
      */
     public Closeable claim(Path directory, long bytes) throws IOException {
-        return claim(directory, bytes, headroom());
-    }
-
-    /**
-     * Claims disk space for the files of a snapshot that an open log takes when it rolls a segment.
-     * If they are no larger than Kafka's own snapshot would have been, they may use most of Kafka's
-     * headroom.
-     *
-     * @param stockBytes the size of the snapshot that Kafka would write without the agent
-     */
-    Closeable claimAtRoll(Path directory, long bytes, long stockBytes) throws IOException {
-        if (bytes > stockBytes || stockBytes > jvm.freeBytes(directory)) {
-            return claim(directory, bytes);
-        }
-        return claim(directory, bytes, MIN_HEADROOM_BYTES + bytesOfRecoveries());
-    }
-
-    private Closeable claim(Path directory, long bytes, long headroom) throws IOException {
+        long headroom = headroom();
         // Claim before reading the free space, so that each earlier file counts either as a claim
         // or as used space.
         long ofOthers = claimed.getAndAdd(bytes);

@@ -227,12 +227,12 @@ public final class Disks {
                         + " the agent. The next snapshot tries again");
     }
 
-    void reportUnsaved(Path snapshot, Exception cause) {
+    void reportEmpty(Path snapshot, IOException cause) {
         warn(
                 unsaved,
-                "Tollgate cannot write its file of packed producers beside " + snapshot + " (" + cause + ")."
-                        + " The entries stay in the heap, and the next snapshot tries again. A start or a"
-                        + " truncation that loads this snapshot forgets them");
+                "Tollgate cannot write its file of packed producers beside " + snapshot + ", nor all of them into it ("
+                        + cause + "). That snapshot stays empty, so Kafka rebuilds the producers from the log when it"
+                        + " needs them, which takes longer");
     }
 
     void reportUnadjusted(ProducerState state, IOException cause) {

@@ -26,10 +26,8 @@ import java.util.List;
  * a <i>packed file</i> of the agent. The caller holds the log's lock, unless the log is still
  * loading.
  *
- * <p>If the packed file is unusable, Kafka's file is loaded alone, and the other entries are lost.
- * The alternative would be to delete the snapshot, and replay the log from an older one. But that
- * can reopen a transaction whose marker was compacted away, and tiered storage needs a snapshot for
- * each segment.
+ * <p>If the packed file is unusable, the snapshot counts as corrupt. Kafka then deletes it, loads
+ * an older one, and replays the log from there.
  *
  * <p>Entries are added to the log in small <i>parts</i>, so that eviction can keep up with the
  * load.
@@ -111,9 +109,8 @@ public final class SnapshotLoads {
          *
          * @return the entries with an open transaction, which Kafka must add itself. Null if
          *     Kafka's own code is to read the snapshot
-         * @throws DamagedException if Kafka's own file is corrupt
-         * @throws IOException if Kafka's own file cannot be read. An error in a packed file is only
-         *     logged
+         * @throws DamagedException if Kafka's own file is corrupt, or a packed file is lost
+         * @throws IOException if Kafka's own file cannot be read
          */
         public List<PackedEntry> read(Path file) throws IOException {
             // Kafka may have failed to read a newer snapshot, whose reservation is still there.
@@ -125,7 +122,7 @@ public final class SnapshotLoads {
             ProducerState state = log.state();
             boolean needsFile = snapshot.needsFile(nowMs, state.expirationMs());
             if (needsFile && !disks.foundPacked()) {
-                reportLoss(log, snapshot, "its file", "this Kafka version lacks what packing needs");
+                reportUnsupported(log, snapshot);
                 return null;
             }
             if (!needsFile && reservations.reserveForKafka(log, snapshot.entriesInSnapshot())) {
@@ -156,12 +153,14 @@ public final class SnapshotLoads {
                 try {
                     new Chains(directory).read(snapshot, load);
                 } catch (UnusableFileException e) {
-                    load.discard();
-                    reportLoss(log, snapshot, e.file().toString(), e.getMessage());
+                    AgentLog.warn(lossOf(log, e.file().toString(), e.getMessage())
+                            + " Kafka rebuilds them from an older snapshot and the log, as after damage to its own"
+                            + " file. Check that disk. The snapshot is that of offset " + snapshot.offset());
+                    throw e;
                 }
             }
-            // The file is lost, or was emptied while the expiration was shorter. A stock broker
-            // has loaded entries in both cases, so the log must not count as empty.
+            // The file was emptied while the expiration was shorter. A stock broker has loaded
+            // entries, so the log must not count as empty.
             if (log.state().producers().size() == 0) {
                 log.state().producers().noteMissing(snapshot.newestPackedMs(nowMs));
             }
@@ -186,21 +185,25 @@ public final class SnapshotLoads {
         load.flush();
     }
 
-    private static String nameOf(ProducerState state) {
-        return state.topic() + "-" + state.partition();
+    private static String lossOf(TrackedLog log, String file, String why) {
+        return "Tollgate has lost packed producers of " + log.state().topic() + "-"
+                + log.state().partition() + ": it cannot use " + file + ", because " + why + ".";
     }
 
-    private void reportLoss(TrackedLog log, SplitSnapshot snapshot, String file, String why) {
+    /**
+     * Reports that Kafka's own file is loaded alone, as after a rollback. A replay would bring all
+     * entries back, and on this Kafka version nothing could keep them within the heap.
+     */
+    private void reportUnsupported(TrackedLog log, SplitSnapshot snapshot) {
         if (!log.isOpen()) {
             if (snapshot.isSameAs(lostAtStart.get())) {
                 return;
             }
             lostAtStart.set(snapshot);
         }
-        ProducerState state = log.state();
         forgetter.addLost(snapshot.entriesOnlyPacked());
-        AgentLog.warn("Tollgate has lost packed producers of " + nameOf(state) + ": it cannot use " + file
-                + ", because " + why + ". Kafka's own snapshot has the open transactions and the newest producers,"
+        AgentLog.warn(lossOf(log, "its file", "this Kafka version lacks what packing needs")
+                + " Kafka's own snapshot has the open transactions and the newest producers,"
                 + " and " + snapshot.entriesOnlyPacked() + " other entries are forgotten. If one of those producers"
                 + " sends a batch again, it may be stored twice. The snapshot is that of offset " + snapshot.offset());
     }

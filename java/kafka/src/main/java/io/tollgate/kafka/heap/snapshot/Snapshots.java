@@ -111,19 +111,12 @@ public final class Snapshots {
     }
 
     /**
-     * Returns the maximum number of packed entries that DescribeProducers lists for one partition.
-     */
-    public int maxListed() {
-        return shares.maxListed();
-    }
-
-    /**
      * Writes a log's snapshot, unless Kafka's own code can do that.
      *
      * @param sync whether to sync the files now. If false, {@link Disks#flush} must follow
      * @return false if Kafka is to write the snapshot
-     * @throws IOException if Kafka's own file cannot be written. Kafka treats that as its own
-     *     error: it fails the log directory, or in a recovery it empties a segment
+     * @throws IOException if the entries cannot be saved. Kafka treats that as its own error, and
+     *     fails the log directory
      */
     public boolean write(TrackedLog log, Path file, boolean sync) throws IOException {
         ProducerState state = log.state();
@@ -135,13 +128,13 @@ public final class Snapshots {
             return false;
         }
         if (stage == Stage.OPEN) {
-            writeSplit(log, log.folder(), file, maxEntries, sync);
+            save(log, log.folder(), file, maxEntries, sync);
             if (sync) {
                 disks.cleanLater(log);
             }
-        } else if (stage != Stage.LOADING) {
+        } else if (stage == Stage.CLOSED) {
             // Sync now, because nobody will flush a closed log.
-            writeSplit(log, new PackedFolder(state::directory), file, maxEntries, true);
+            save(log, new PackedFolder(state::directory), file, maxEntries, true);
         } else if (space.isShort(file.getParent())) {
             // Each load frees its old files, so one after the other they may all find enough space.
             synchronized (fullDiskLock) {
@@ -157,14 +150,26 @@ public final class Snapshots {
      * Writes a snapshot of a log that is loading, and deletes the packed files that are no longer
      * needed. A recovery writes a snapshot for each segment. No background thread cleans the files
      * of a log that is not open yet, so this thread must.
+     *
+     * <p>Kafka's recovery answers an IOException by deleting segments. So if the entries cannot be
+     * saved, the snapshot stays empty. Kafka takes that for corrupt, and replays from an older one.
      */
     private void writeInLoad(TrackedLog log, Path file, long maxEntries) throws IOException {
         disks.cleanNow(log);
-        writeSplit(log, log.folder(), file, maxEntries, true);
+        try {
+            save(log, log.folder(), file, maxEntries, true);
+        } catch (IOException e) {
+            PackedFolder.leaveEmpty(file);
+            disks.reportEmpty(file, e);
+        }
         disks.cleanNow(log);
     }
 
-    private void writeSplit(TrackedLog log, PackedFolder folder, Path file, long maxEntries, boolean sync)
+    /**
+     * Saves all entries of a log, with at most {@code maxEntries} in Kafka's file. If the packed
+     * file cannot be written, Kafka's file gets them all.
+     */
+    private void save(TrackedLog log, PackedFolder folder, Path file, long maxEntries, boolean sync)
             throws IOException {
         ImmutableEntries entries = log.state().producers().freeze();
         if (maxEntries >= entries.count()) {
@@ -173,23 +178,25 @@ public final class Snapshots {
         }
         Selection selection = new Selection(entries, maxEntries);
         try {
-            Closeable claim = claim(log, file, selection.bytesOnDisk(), entries);
+            Closeable claim = claim(log, selection.bytesOnDisk());
             try (claim) {
                 folder.write(file, selection, (int) jvm.secret(), sync);
             }
         } catch (IOException | RuntimeException failure) {
-            writeWithoutFile(log, folder, file, entries, selection, sync, failure);
+            Closeable claim = claim(log, SplitSnapshot.bytesFor(entries.count()));
+            try (claim) {
+                folder.writeWhole(file, entries, sync);
+            }
+            disks.reportWhole(file, failure);
         }
     }
 
     /**
-     * Reserves disk space for a snapshot's files. At startup and shutdown it leaves more space
-     * free, because the snapshots of all other logs follow.
+     * Reserves disk space for the files of a loading log's snapshot. At a roll or a shutdown they
+     * need no claim: they take the place of Kafka's own snapshot, which would be larger.
      */
-    private Closeable claim(TrackedLog log, Path file, long bytes, ImmutableEntries entries) throws IOException {
-        return log.isOpen()
-                ? space.claimAtRoll(file.getParent(), bytes, SplitSnapshot.bytesFor(entries.count()))
-                : space.claim(file.getParent(), bytes);
+    private Closeable claim(TrackedLog log, long bytes) throws IOException {
+        return log.isLoading() ? space.claim(log.state().directory(), bytes) : () -> {};
     }
 
     /** Returns how many entries the snapshot of a loaded log may have. */
@@ -216,27 +223,6 @@ public final class Snapshots {
         return Math.max(granted, log.state().openTransactions());
     }
 
-    private void writeWithoutFile(
-            TrackedLog log,
-            PackedFolder folder,
-            Path file,
-            ImmutableEntries entries,
-            Selection selection,
-            boolean sync,
-            Exception failure)
-            throws IOException {
-        try {
-            Closeable claim = claim(log, file, SplitSnapshot.bytesFor(entries.count()), entries);
-            try (claim) {
-                folder.writeWhole(file, entries, sync);
-            }
-            disks.reportWhole(file, failure);
-        } catch (IOException diskFull) {
-            folder.writeWithoutFile(file, selection, (int) jvm.secret(), sync);
-            disks.reportUnsaved(file, failure);
-        }
-    }
-
     /**
      * Rewrites a log's latest snapshot if it no longer suits the log's grant. Call it before Kafka
      * closes the log.
@@ -248,8 +234,7 @@ public final class Snapshots {
     public void closing(TrackedLog log) {
         // A log without entries has nothing to add. It must keep its link, which tells the next
         // startup whether a stock broker would be empty (ProducerMap.isEmpty).
-        boolean mayBeUnsuited = log.folder().mayHaveFiles() || !keepsAll();
-        if (!log.isOpen() || !mayBeUnsuited || log.state().producers().size() == 0) {
+        if (!log.isOpen() || log.state().producers().size() == 0) {
             return;
         }
         log.withLock(() -> {
@@ -263,25 +248,31 @@ public final class Snapshots {
 
     private void adjustLatest(TrackedLog log) throws IOException {
         ProducerState state = log.state();
-        SplitSnapshot latest = log.folder().snapshotAt(state.endOffset());
+        long offset = state.endOffset();
         long maxEntries = grant(log);
-        if (latest == null || isSuited(latest, state, maxEntries)) {
+        if (!log.folder().isEmptyAt(offset) && isLatestSuited(log, maxEntries)) {
             return;
         }
         ImmutableEntries entries = state.producers().freeze();
         if (maxEntries >= entries.count()) {
             // A stock broker would have needed this space too, so the file claims no headroom.
-            log.folder().replaceWithWhole(latest, entries);
+            log.folder().replaceWithWhole(offset, entries);
             return;
         }
         Selection selection = new Selection(entries, maxEntries);
         Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());
         try (claim) {
-            log.folder().replace(latest, selection, (int) jvm.secret());
+            log.folder().replace(offset, selection, (int) jvm.secret());
         }
     }
 
-    private boolean isSuited(SplitSnapshot snapshot, ProducerState state, long maxEntries) {
+    private boolean isLatestSuited(TrackedLog log, long maxEntries) throws IOException {
+        ProducerState state = log.state();
+        boolean mayBeUnsuited = log.folder().mayHaveFiles() || maxEntries < Long.MAX_VALUE;
+        SplitSnapshot snapshot = mayBeUnsuited ? log.folder().snapshotAt(state.endOffset()) : null;
+        if (snapshot == null) {
+            return true;
+        }
         long inSnapshot = snapshot.entriesInSnapshot() - (snapshot.isSplit() ? 1 : 0);
         boolean couldHaveMore = maxEntries >= state.producers().size() || inSnapshot < MIN_GRANT_USED * maxEntries;
         boolean isTooSmall = couldHaveMore && snapshot.needsFile(jvm.wallMs(), state.expirationMs());

@@ -12,6 +12,8 @@ import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.LogOnDisk;
 import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.log.Lines;
+import io.tollgate.kafka.pack.SplitSnapshot;
+import io.tollgate.kafka.pack.Stored;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,51 +72,46 @@ class DiskSpaceTest {
     }
 
     @Test
-    void a_roll_on_a_nearly_full_disk_writes_only_the_small_snapshot_and_says_so() throws IOException {
+    void a_roll_and_a_shutdown_save_all_entries_without_regard_for_the_headroom() throws IOException {
         LogOnDisk log = new LogOnDisk(disk, "orders");
         log.load(budget);
-        log.write(0, ENTRIES);
-        machine.freeBytes = () -> MB;
+        machine.freeBytes = () -> MB / 2;
+        log.write(0, ENTRIES - 1);
         log.roll();
-        assertFalse(Files.exists(log.packedFile));
-        assertTrue(log.entriesInSnapshot() < ENTRIES / 2);
-        assertTrue(lines.soFar().toString().contains("must stay free for Kafka"), lines.soFar()::toString);
+        assertTrue(Files.exists(log.packedFile));
 
-        machine.freeBytes = () -> 2 * MB;
-        log.write(0, 1);
-        log.roll();
+        log.write(ENTRIES, 1);
+        log.close();
+        assertTrue(log.entriesInSnapshot() < ENTRIES / 2);
         log.load(new FakeMachine().budget());
         assertEquals(ENTRIES, log.log.entries());
     }
 
-    /** Kafka's headroom is 6.7 MB, its own snapshot takes 3.5 MB, and the agent's files less. */
-    private LogOnDisk floodedInLargerHeap(long freeBytes) throws IOException {
-        FakeMachine larger = new FakeMachine(128 * MB, () -> 1);
-        HeapBudget itsBudget = larger.budget();
-        itsBudget.configure(
-                Simulation.settings(Map.of("producer.id.quota.mode", "pack", "producer.id.quota.heap.share", "0.02")));
-        LogOnDisk log = new LogOnDisk(disk, "orders");
-        log.load(itsBudget);
-        log.write(0, 80_000);
-        new BudgetProbe(itsBudget).packer().packDownTo(0);
-        larger.freeBytes = () -> freeBytes;
-        return log;
+    @Test
+    void a_recovery_that_cannot_save_its_entries_leaves_an_empty_snapshot_until_the_shutdown() throws IOException {
+        machine.freeBytes = () -> MB;
+        FakeLog log = recovering(1, ENTRIES);
+        assertTrue(budget.snapshots().write(log.in(budget), snapshotOf(log), true));
+        assertEquals(0, Files.size(snapshotOf(log)));
+        assertTrue(lines.soFar().toString().contains("That snapshot stays empty"), lines.soFar()::toString);
+
+        machine.freeBytes = () -> 2 * MB;
+        budget.events().opened(log.in(budget), log, () -> false);
+        budget.snapshots().closing(log.in(budget));
+        assertEquals(ENTRIES, Stored.load(snapshotOf(log)).size());
     }
 
     @Test
-    void a_roll_saves_all_entries_where_a_stock_broker_would() throws IOException {
-        LogOnDisk log = floodedInLargerHeap(5 * MB);
-        log.roll();
-        log.load(new FakeMachine(128 * MB, () -> 2).budget());
-        assertEquals(80_000, log.log.entries());
-    }
+    void a_recovery_within_the_stock_limit_splits_only_if_whole_snapshots_do_not_fit() throws IOException {
+        FakeLog log = recovering(10, 5_000);
+        // Ten whole ones take 2.3 MB.
+        machine.freeBytes = () -> 2_400_000;
+        budget.snapshots().write(log.in(budget), snapshotOf(log), true);
+        assertFalse(SplitSnapshot.open(snapshotOf(log)).isSplit());
 
-    @Test
-    void a_shutdown_leaves_the_whole_headroom_to_the_other_logs() throws IOException {
-        LogOnDisk log = floodedInLargerHeap(5 * MB);
-        log.close();
-        assertFalse(Files.exists(log.packedFile));
-        assertTrue(log.entriesInSnapshot() < 40_000);
+        machine.freeBytes = () -> 2_200_000;
+        budget.snapshots().write(log.in(budget), snapshotOf(log), true);
+        assertTrue(SplitSnapshot.open(snapshotOf(log)).isSplit());
     }
 
     @Test

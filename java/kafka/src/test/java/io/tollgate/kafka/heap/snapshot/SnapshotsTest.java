@@ -66,13 +66,11 @@ class SnapshotsTest {
         disk.load(budget);
     }
 
-    /** @return how many entries Kafka's snapshot has */
-    private long writeSplit() throws IOException {
+    private void writeSplit() throws IOException {
         disk.log.beginTransaction(OPEN_ID);
         disk.write(0, ENTRIES - 1);
         disk.roll();
         assertTrue(Files.exists(disk.packedFile));
-        return disk.entriesInSnapshot();
     }
 
     private List<String> losses() {
@@ -81,10 +79,11 @@ class SnapshotsTest {
                 .toList();
     }
 
-    private void assertLost(long inSnapshot, String why) {
-        assertEquals(inSnapshot, disk.log.entries());
-        assertTrue(disk.log.has(OPEN_ID) && disk.log.has(ENTRIES - 2));
-        assertEquals(ENTRIES - inSnapshot, probe().forgetter().entries());
+    /** A start must leave the log empty, and make Kafka discard the snapshot. */
+    private void assertDiscarded(String why) {
+        assertThrows(DamagedException.class, () -> start("enforce"));
+        assertEquals(0, disk.log.entries());
+        assertEquals(0, probe().forgetter().entries());
         assertEquals(1, losses().size());
         assertTrue(losses().get(0).contains(why), losses().get(0));
     }
@@ -150,45 +149,29 @@ class SnapshotsTest {
     }
 
     @Test
-    void a_missing_file_costs_only_its_own_entries() throws IOException {
-        long inSnapshot = writeSplit();
+    void a_missing_file_makes_its_snapshot_corrupt() throws IOException {
+        writeSplit();
         Files.delete(disk.packedFile);
-        start("enforce");
-        assertLost(inSnapshot, "because it is missing");
+        assertDiscarded("because it is missing");
     }
 
     @Test
-    void a_recovery_that_loads_the_snapshot_twice_counts_the_loss_once() throws IOException {
-        long inSnapshot = writeSplit();
-        Files.delete(disk.packedFile);
-        budget = new FakeMachine().budget();
-        disk.log.clear();
-        budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot);
-        disk.load(budget);
-        assertLost(inSnapshot, " and " + (ENTRIES - inSnapshot) + " other entries are forgotten");
-    }
-
-    @Test
-    void a_damaged_file_costs_only_its_own_entries() throws IOException {
-        long inSnapshot = writeSplit();
+    void a_damaged_file_makes_its_snapshot_corrupt() throws IOException {
+        writeSplit();
         byte[] bytes = Files.readAllBytes(disk.packedFile);
         bytes[bytes.length / 2] ^= 1;
         Files.write(disk.packedFile, bytes);
-        start("enforce");
-        assertLost(inSnapshot, "because its checksum is wrong");
+        assertDiscarded("because its checksum is wrong");
     }
 
     @Test
-    void a_stale_file_costs_only_its_own_entries() throws IOException {
+    void a_stale_file_makes_its_snapshot_corrupt() throws IOException {
         writeSplit();
         byte[] stale = Files.readAllBytes(disk.packedFile);
-        disk.write(ENTRIES - 2, 1);
         disk.write(0, 1);
         disk.roll();
-        long inSnapshot = disk.entriesInSnapshot();
         Files.write(disk.packedFile, stale);
-        start("enforce");
-        assertLost(inSnapshot, "because it belongs to another snapshot");
+        assertDiscarded("because it belongs to another snapshot");
     }
 
     @ParameterizedTest

@@ -1,0 +1,74 @@
+package io.tollgate.kafka.lives;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Kafka's attempts to load a snapshot from one {@link Disk}, in the current step.
+ *
+ * <p>The agent promises that a lost file of its own does what a damaged snapshot does to a stock
+ * broker. So where the guarded twin has discarded a snapshot for such a file, the stock twin finds
+ * its own snapshot damaged. The twins must then agree in full. {@link Losses} checks that each such
+ * loss had a cause.
+ */
+final class Loads {
+    /** One attempt, with the snapshot as it was then. */
+    static final class Attempt {
+        final SnapshotCopy snapshot;
+        boolean hasSucceeded;
+
+        Attempt(SnapshotCopy snapshot) {
+            this.snapshot = snapshot;
+        }
+
+        /** Whether Kafka has discarded a snapshot that the agent had split or left empty. */
+        boolean hasFailedForAgent() {
+            return !hasSucceeded && (snapshot.isSplit() || snapshot.isEmpty());
+        }
+    }
+
+    private final Path root;
+    private final List<Attempt> attempts = new ArrayList<>();
+
+    /** Those of the guarded twin, which takes each step first. Null on the guarded twin. */
+    private Loads ofGuarded;
+
+    Loads(Path root) {
+        this.root = root;
+    }
+
+    void follow(Loads guarded) {
+        ofGuarded = guarded;
+    }
+
+    Attempt begin(SnapshotCopy snapshot) {
+        Attempt attempt = new Attempt(snapshot);
+        attempts.add(attempt);
+        return attempt;
+    }
+
+    List<Attempt> all() {
+        return attempts;
+    }
+
+    /** Whether the attempt that has just begun is to find this snapshot damaged. */
+    boolean findsDamage(Path snapshot) {
+        if (ofGuarded == null) {
+            return false;
+        }
+        int number = of(snapshot).size() - 1;
+        List<Attempt> same = ofGuarded.of(ofGuarded.root.resolve(root.relativize(snapshot)));
+        return number >= 0 && number < same.size() && same.get(number).hasFailedForAgent();
+    }
+
+    private List<Attempt> of(Path snapshot) {
+        return attempts.stream()
+                .filter(attempt -> attempt.snapshot.path().equals(snapshot))
+                .toList();
+    }
+
+    void endStep() {
+        attempts.clear();
+    }
+}
