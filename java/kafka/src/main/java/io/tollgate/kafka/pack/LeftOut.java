@@ -72,15 +72,8 @@ public final class LeftOut {
             nonTransactional.add(
                     new Group(block.highestNonTransactionalRank(), block.count() - block.transactionalCount(), block));
         }
-        long safeCapacity = capacity / SAFETY_DIVISOR;
-        Group ofTransactional = firstBeyond(transactional, true, safeCapacity);
-        Group ofNonTransactional = firstBeyond(
-                nonTransactional,
-                false,
-                Math.max(
-                        0,
-                        safeCapacity
-                                - transactional.stream().mapToLong(Group::count).sum()));
+        Group ofTransactional = firstBeyond(transactional, true, safePlaces(capacity, nonTransactional));
+        Group ofNonTransactional = firstBeyond(nonTransactional, false, safePlaces(capacity, transactional));
         List<PackedEntry> youngest = new ArrayList<>();
         if (ofTransactional != null) {
             youngest.add(new PackedEntry(0, (short) 0, 0, ofTransactional.rank, NONE, new long[0]));
@@ -89,6 +82,16 @@ public final class LeftOut {
             youngest.add(new PackedEntry(0, (short) 0, NONE, 0, NONE, new long[] {0, ofNonTransactional.rank, 0, 0}));
         }
         return youngest;
+    }
+
+    /**
+     * Returns the places that the estimate gives to one kind: half, and what the other kind does
+     * not need of its half. All entries that are newer than both boundaries then fit together.
+     */
+    private static long safePlaces(long capacity, List<Group> otherKind) {
+        long safeCapacity = capacity / SAFETY_DIVISOR;
+        long others = otherKind.stream().mapToLong(Group::count).sum();
+        return safeCapacity - Math.min(others, safeCapacity / 2);
     }
 
     /** Returns the newest group that does not fit into the capacity, or null if all groups fit. */

@@ -2,7 +2,9 @@ package io.tollgate.kafka.pack;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
 
 /**
@@ -20,28 +22,30 @@ public record Ranks(long[] nonTransactional, long[] transactional, int stride) {
 
     /** Returns the ranks of those entries, packed in blocks or unpacked, that pass the filter. */
     public static Ranks of(List<Block> blocks, List<PackedEntry> unpacked, Predicate<PackedEntry> filter) {
+        return of(blocks, unpacked, filter, PackedEntry::rank);
+    }
+
+    /** Returns the same sample, with what {@code rank} returns in place of each entry's own rank. */
+    static Ranks of(
+            List<Block> blocks,
+            List<PackedEntry> unpacked,
+            Predicate<PackedEntry> filter,
+            ToLongFunction<PackedEntry> rank) {
         int stride = 1 + (blocks.size() + unpacked.size() / BlockFormat.MAX_ENTRIES) / MAX_BLOCKS;
         LongStream.Builder nonTransactional = LongStream.builder();
         LongStream.Builder transactional = LongStream.builder();
-        for (int i = stride / 2; i < blocks.size(); i += stride) {
-            for (PackedEntry entry : blocks.get(i).entries()) {
-                add(entry, filter, nonTransactional, transactional);
+        Consumer<PackedEntry> add = entry -> {
+            if (filter.test(entry)) {
+                (entry.isTransactional() ? transactional : nonTransactional).add(rank.applyAsLong(entry));
             }
+        };
+        for (int i = stride / 2; i < blocks.size(); i += stride) {
+            blocks.get(i).entries().forEach(add);
         }
         for (int i = stride / 2; i < unpacked.size(); i += stride) {
-            add(unpacked.get(i), filter, nonTransactional, transactional);
+            add.accept(unpacked.get(i));
         }
         return new Ranks(sorted(nonTransactional), sorted(transactional), stride);
-    }
-
-    private static void add(
-            PackedEntry entry,
-            Predicate<PackedEntry> filter,
-            LongStream.Builder nonTransactional,
-            LongStream.Builder transactional) {
-        if (filter.test(entry)) {
-            (entry.isTransactional() ? transactional : nonTransactional).add(entry.rank());
-        }
     }
 
     private static long[] sorted(LongStream.Builder ranks) {

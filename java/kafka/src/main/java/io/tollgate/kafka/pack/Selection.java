@@ -6,17 +6,19 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
 
 /**
  * Chooses the producer entries for Kafka's own snapshot, which is all that a broker without the
- * agent loads. It takes all entries with an open transaction, then the newest other transactional
- * entries, and then the newest non-transactional ones. The rest are <i>left out</i>, and are
- * written to the <i>packed file</i> ({@link PackedFile}).
+ * agent loads. It takes all entries with an open transaction, and then those of the producers that
+ * wrote last. The rest are <i>left out</i>, and are written to the <i>packed file</i> ({@link
+ * PackedFile}).
  *
  * <p>Among transactional entries, and among non-transactional ones, the newer entry has the higher
- * {@linkplain PackedEntry#rank rank}. An entry is chosen if it reaches a minimum rank. In a large
- * log, that minimum is estimated from a sample of the entries.
+ * {@linkplain PackedEntry#rank rank}. The ranks of the two kinds cannot be compared, so the times of
+ * their last writes decide how many places each kind gets. An entry is then chosen if it reaches a
+ * minimum rank. In a large log, both numbers are estimated from a sample of the entries.
  */
 public final class Selection {
     /**
@@ -26,6 +28,12 @@ public final class Selection {
      * newest.
      */
     private static final double SAMPLE_MARGIN = 0.9;
+
+    /**
+     * The places that each kind of entry may take whatever a sample says: {@code all places / 32}.
+     * A sample can miss a few new entries of one kind among many old ones of the other.
+     */
+    private static final int MIN_PLACES_DIVISOR = 32;
 
     /** Picks the newest transactional or the newest non-transactional entries, up to a limit. */
     private static final class Newest {
@@ -68,8 +76,10 @@ public final class Selection {
     /**
      * Chooses up to {@code maxEntries} of these entries. All entries with an open transaction are
      * chosen, even if they exceed that limit.
+     *
+     * @param writtenMs returns the time of an entry's last write, by the broker's wall clock
      */
-    public Selection(ImmutableEntries entries, long maxEntries) {
+    public Selection(ImmutableEntries entries, long maxEntries, ToLongFunction<PackedEntry> writtenMs) {
         count = entries.count();
         List<PackedEntry> packable = new ArrayList<>();
         for (PackedEntry entry : entries.unpacked()) {
@@ -83,7 +93,12 @@ public final class Selection {
 
         long capacity = Math.max(0, maxEntries - chosen.size());
         Ranks ranks = Ranks.of(blocks, packable, entry -> true);
-        Newest transactional = new Newest(capacity, transactionalCount, ranks.transactional(), ranks.stride());
+        long places = capacity;
+        if (transactionalCount > 0 && nonTransactionalCount > 0) {
+            Ranks times = Ranks.of(blocks, packable, entry -> true, writtenMs);
+            places = Math.max(placesOfTransactional(times, capacity), capacity - nonTransactionalCount);
+        }
+        Newest transactional = new Newest(places, transactionalCount, ranks.transactional(), ranks.stride());
         Newest nonTransactional = new Newest(
                 capacity - transactional.remaining, nonTransactionalCount, ranks.nonTransactional(), ranks.stride());
 
@@ -95,6 +110,24 @@ public final class Selection {
         for (int i = blocks.size() - 1; i >= 0; i--) {
             choose(blocks.get(i), nonTransactional, transactional);
         }
+    }
+
+    /** Returns how many of the {@code capacity} entries with the latest times are transactional. */
+    private static long placesOfTransactional(Ranks times, long capacity) {
+        long[] transactional = times.transactional();
+        long[] others = times.nonTransactional();
+        int transactionalLeft = transactional.length;
+        int othersLeft = others.length;
+        for (long taken = 0; taken < capacity && transactionalLeft > 0; taken += times.stride()) {
+            if (othersLeft > 0 && others[othersLeft - 1] >= transactional[transactionalLeft - 1]) {
+                othersLeft--;
+            } else {
+                transactionalLeft--;
+            }
+        }
+        long places = (long) (transactional.length - transactionalLeft) * times.stride();
+        long minPlaces = times.stride() == 1 ? 0 : capacity / MIN_PLACES_DIVISOR;
+        return Math.max(minPlaces, Math.min(places, capacity - minPlaces));
     }
 
     private void choose(Block block, Newest nonTransactional, Newest transactional) {

@@ -256,7 +256,11 @@ class ChangedKafkaTest {
             ImmutableEntries entries = new ImmutableEntries(
                     List.of(Entries.open(0, 0)), PackedEntries.EMPTY.with(Entries.nonTransactionalOnes(1, 500)));
             new PackedFolder(() -> folder)
-                    .write(folder.resolve("00000000000000001000.snapshot"), new Selection(entries, 1), 1, false);
+                    .write(
+                            folder.resolve("00000000000000001000.snapshot"),
+                            new Selection(entries, 1, PackedEntry::lastTimeMs),
+                            1,
+                            false);
             ProducerStateManager manager = manager(folder);
             manager.truncateAndReload(0, 1_000, NOW_MS);
             assertEquals(0, manager.mapEndOffset(), "where the replay begins");

@@ -89,11 +89,10 @@ class AbortedRecordsTest {
     private void emptyFileByShortExpiration() throws Exception {
         Partition orders = broker.partitions.get(0);
         start();
-        // These take all places in Kafka's snapshot, and will have expired at the next start.
-        for (long id = 1; id <= 20; id++) {
-            broker.replicate(orders, List.of(batch(Kind.TRANSACTIONAL, id, 23), batch(Kind.ABORT, id, 23)), null);
-        }
+        broker.replicate(orders, List.of(batch(Kind.TRANSACTIONAL, 1, 23), batch(Kind.ABORT, 1, 23)), null);
         broker.replicate(orders, orders.clients.flood(100, 0), null);
+        // These take all places in Kafka's snapshot, and will have expired at the next start.
+        broker.replicate(orders, orders.clients.flood(20, 23 * HOUR_MS), null);
         broker.tick();
         broker.step(orders, Log::roll, null);
         broker.step(orders, Log::runBackground, null);

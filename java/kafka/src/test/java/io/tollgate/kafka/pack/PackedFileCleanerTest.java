@@ -96,7 +96,8 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     }
 
     private void snapshot() throws IOException {
-        Selection selection = new Selection(new ImmutableEntries(List.of(), entries), IN_SNAPSHOT);
+        Selection selection =
+                new Selection(new ImmutableEntries(List.of(), entries), IN_SNAPSHOT, PackedEntry::lastTimeMs);
         folder.write(Listing.snapshot(directory, endOffset), selection, random.nextInt(), false);
         promised.put(endOffset, Entries.of(entries));
     }

@@ -11,10 +11,11 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SelectionTest {
     private static final Comparator<PackedEntry> FIRST_TO_CHOOSE = Comparator.comparing(PackedEntry::hasOpenTransaction)
-            .thenComparing(PackedEntry::isTransactional)
             .thenComparingLong(PackedEntry::rank)
             .reversed();
 
@@ -47,12 +48,12 @@ class SelectionTest {
     }
 
     @Test
-    void it_takes_all_open_transactions_then_transactional_producers_then_the_newest() {
+    void it_takes_all_open_transactions_and_then_the_newest_of_either_kind() {
         for (int round = 0; round < 200; round++) {
             List<PackedEntry> entries = mixed(random.nextInt(600));
             int maxEntries = random.nextInt(round % 2 == 0 ? 100 : 700);
             ImmutableEntries immutable = partlyPacked(entries);
-            Selection selection = new Selection(immutable, maxEntries);
+            Selection selection = new Selection(immutable, maxEntries, PackedEntry::rank);
 
             long open = entries.stream().filter(PackedEntry::hasOpenTransaction).count();
             List<PackedEntry> expected = entries.stream()
@@ -75,10 +76,26 @@ class SelectionTest {
         for (int id = 0; id < 1_000; id++) {
             entries.add(Entries.committed(id, id == 0 ? 8 : 7));
         }
-        List<PackedEntry> chosen =
-                new Selection(new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries)), 10).chosen();
+        List<PackedEntry> chosen = new Selection(
+                        new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries)), 10, PackedEntry::rank)
+                .chosen();
         assertEquals(10, chosen.size());
         assertTrue(chosen.contains(entries.get(0)));
+    }
+
+    @ParameterizedTest(name = "the few are transactional: {0}")
+    @ValueSource(booleans = {true, false})
+    void a_few_new_entries_that_a_sample_misses_are_not_displaced_by_the_other_kind(boolean areTransactional) {
+        List<PackedEntry> entries = new ArrayList<>();
+        for (int id = 0; id < 140_000; id++) {
+            long rank = id < 20 ? 200_000 + id : id;
+            entries.add(
+                    (id < 20) == areTransactional ? Entries.committed(id, rank) : Entries.nonTransactional(id, rank));
+        }
+        ImmutableEntries immutable = new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries));
+        List<PackedEntry> chosen = new Selection(immutable, 10_000, PackedEntry::rank).chosen();
+        assertTrue(chosen.size() <= 10_000 && chosen.size() > 8_000, chosen.size() + " were chosen");
+        assertTrue(chosen.containsAll(entries.subList(0, 20)));
     }
 
     @Test
@@ -90,7 +107,7 @@ class SelectionTest {
         assertTrue(
                 Ranks.of(immutable.packed().blocks(), List.of(), entry -> false).stride() > 1);
 
-        Set<PackedEntry> chosen = Set.copyOf(new Selection(immutable, 10_000).chosen());
+        Set<PackedEntry> chosen = Set.copyOf(new Selection(immutable, 10_000, PackedEntry::rank).chosen());
         assertTrue(chosen.size() <= 10_000, chosen.size() + " were chosen");
         assertTrue(chosen.containsAll(entries.subList(132_000, 140_000)));
         assertTrue(chosen.contains(entries.get(3)));

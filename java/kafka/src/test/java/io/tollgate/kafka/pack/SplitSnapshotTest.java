@@ -32,7 +32,8 @@ class SplitSnapshotTest {
 
     private Path write(long offset, ImmutableEntries entries, long maxEntries) throws IOException {
         Path snapshot = file(offset, "snapshot");
-        new PackedFolder(() -> folder).write(snapshot, new Selection(entries, maxEntries), random.nextInt(), false);
+        new PackedFolder(() -> folder)
+                .write(snapshot, new Selection(entries, maxEntries, PackedEntry::lastTimeMs), random.nextInt(), false);
         return snapshot;
     }
 
@@ -168,7 +169,8 @@ class SplitSnapshotTest {
     void a_snapshot_keeps_its_entries_if_the_last_step_of_replacing_it_fails() throws Exception {
         List<PackedEntry> entries = Entries.nonTransactionalOnes(0, 300);
         Path path = write(7, entries, 10);
-        Selection larger = new Selection(new ImmutableEntries(entries, PackedEntries.EMPTY), 100);
+        Selection larger =
+                new Selection(new ImmutableEntries(entries, PackedEntries.EMPTY), 100, PackedEntry::lastTimeMs);
         // No file can be renamed over a directory.
         Path aside = Files.move(path, folder.resolve("aside"));
         Files.createDirectory(path);

@@ -176,7 +176,7 @@ public final class Snapshots {
             folder.writeWhole(file, entries, sync);
             return;
         }
-        Selection selection = new Selection(entries, maxEntries);
+        Selection selection = new Selection(entries, maxEntries, log.writeTimes(jvm.wallMs()));
         try {
             Closeable claim = claim(log, selection.bytesOnDisk());
             try (claim) {
@@ -259,7 +259,7 @@ public final class Snapshots {
             log.folder().replaceWithWhole(offset, entries);
             return;
         }
-        Selection selection = new Selection(entries, maxEntries);
+        Selection selection = new Selection(entries, maxEntries, log.writeTimes(jvm.wallMs()));
         Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());
         try (claim) {
             log.folder().replace(offset, selection, (int) jvm.secret());

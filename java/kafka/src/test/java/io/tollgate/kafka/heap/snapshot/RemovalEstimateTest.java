@@ -79,7 +79,7 @@ class RemovalEstimateTest extends Simulation {
         for (int i = random.nextInt(1, 4); i > 0; i--) {
             onDisk("topic-" + i);
         }
-        int transactionalPercent = List.of(0, 0, 1, 100).get(seed % 4);
+        int transactionalPercent = List.of(0, 50, 1, 100).get(seed % 4);
         double rate = random.nextInt(110, 300);
         // The oldest producers take the broker beyond the stock limit.
         for (int i = 0; i < STOCK / 2; i++) {
@@ -94,6 +94,42 @@ class RemovalEstimateTest extends Simulation {
         long saidMs = probe.removal().idleMs();
         long trueMs = stop();
         assertTrue(saidMs <= trueMs && saidMs >= trueMs / 5, "said " + saidMs + " for " + trueMs);
+    }
+
+    @Test
+    void idle_transactional_entries_displace_no_active_producer_however_old_its_timestamps() throws IOException {
+        FakeLog log = onDisk("orders");
+        for (int i = 0; i < STOCK; i++) {
+            use(log, newProducerId(), true);
+        }
+        idle(HOUR);
+        for (int i = 0; i < 100; i++) {
+            long producerId = newProducerId();
+            usedMs.get(log).put(producerId, machine.nowMs);
+            synchronized (log) {
+                log.append(producerId, machine.wallMs() - 2 * HOUR);
+                budget.events().added(log.in(budget), producerId);
+            }
+        }
+        assertEquals(HOUR, stop(), MINUTE);
+    }
+
+    @Test
+    void an_idle_flood_displaces_no_transactional_producer_however_new_its_timestamps() throws IOException {
+        FakeLog log = onDisk("orders");
+        for (int i = 0; i < STOCK; i++) {
+            long producerId = newProducerId();
+            usedMs.get(log).put(producerId, machine.nowMs);
+            synchronized (log) {
+                log.append(producerId, machine.wallMs() + DAY);
+                budget.events().added(log.in(budget), producerId);
+            }
+        }
+        idle(HOUR);
+        for (int i = 0; i < 100; i++) {
+            use(log, newProducerId(), true);
+        }
+        assertEquals(HOUR, stop(), MINUTE);
     }
 
     @Test
