@@ -7,6 +7,7 @@ import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
+import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeRequests.Sender;
 import io.tollgate.kafka.heap.sim.Simulation;
@@ -63,6 +64,24 @@ class TransactionsTest extends Simulation {
         assertTrue(broker.stateBytes() < 2.5 * BUDGET_BYTES, broker.transactionBytes() + " bytes");
         assertEquals(0, probe.forgetter().entries());
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak (100 %"));
+    }
+
+    @Test
+    void idle_verifications_stay_until_refusals_would_begin() {
+        FakeLog log = wide.get(0);
+        long inBudget = BUDGET_BYTES / Limits.VERIFICATION_BYTES;
+        for (long id = 0; id < 1.8 * inBudget; id++) {
+            verify(log, id);
+        }
+        idle(HOUR);
+        assertEquals(1.8 * inBudget, log.verifications(), 1);
+
+        for (long id = 0; id < 0.1 * inBudget; id++) {
+            verify(wide.get(1), id);
+        }
+        idle(2 * MINUTE);
+        assertEquals(0, log.verifications());
+        assertEquals(List.of(), lines("Tollgate refuses"));
     }
 
     @Test
