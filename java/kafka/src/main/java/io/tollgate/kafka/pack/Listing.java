@@ -20,8 +20,14 @@ import java.util.regex.Pattern;
  * @param segments the base offsets of the log segments
  * @param snapshots the offsets of the producer snapshots
  * @param packed the paths of the packed files
+ * @param unknownSnapshots the paths of the snapshots whose names do not show an offset
  */
-record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> snapshots, List<Path> packed) {
+record Listing(
+        Path directory,
+        NavigableSet<Long> segments,
+        NavigableSet<Long> snapshots,
+        List<Path> packed,
+        List<Path> unknownSnapshots) {
     /**
      * The name of a file while the agent writes it, before an atomic rename. Kafka deletes and
      * renames files by their suffixes, and this suffix is none of Kafka's.
@@ -33,7 +39,8 @@ record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> s
             Pattern.compile("(0[0-8]\\d{18})(\\.log|\\.snapshot|(-\\p{XDigit}{8})?\\.tollgate)");
 
     static Listing of(Path directory) throws IOException {
-        Listing listing = new Listing(directory, new TreeSet<>(), new TreeSet<>(), new ArrayList<>());
+        Listing listing =
+                new Listing(directory, new TreeSet<>(), new TreeSet<>(), new ArrayList<>(), new ArrayList<>());
         try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
             files.forEach(listing::add);
         } catch (DirectoryIteratorException e) {
@@ -50,6 +57,8 @@ record Listing(Path directory, NavigableSet<Long> segments, NavigableSet<Long> s
                 case ".snapshot" -> snapshots.add(offsetOf(file));
                 default -> packed.add(file);
             }
+        } else if (file.toString().endsWith(".snapshot")) {
+            unknownSnapshots.add(file);
         }
     }
 

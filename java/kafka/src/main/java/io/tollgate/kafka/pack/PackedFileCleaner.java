@@ -25,7 +25,7 @@ import java.util.function.LongPredicate;
  * <p>Each packed file begins as a <i>full file</i>, which needs no other. A round does four things:
  *
  * <ul>
- *   <li>It deletes the files that no snapshot needs.
+ *   <li>It deletes the files of which it knows that no snapshot needs them.
  *   <li>It empties the files whose entries have all expired.
  *   <li>It turns each older full file into a <i>delta file</i>, which has only what differs from
  *       the next newer file, its <i>base</i>.
@@ -82,11 +82,15 @@ public final class PackedFileCleaner {
             new TreeSet<>(Comparator.comparingLong(FileId::offset).thenComparingInt(FileId::number));
     /** The packed files whose entries have all expired, according to their snapshot's link. */
     private final Set<FileId> expired = new HashSet<>();
-    /**
-     * The files that cannot be read, but can safely be deleted, because no snapshot needs a packed
-     * file at their offset.
-     */
+    /** The files whose header is damaged, or in the format of a later release. */
     private final List<Path> unreadable = new ArrayList<>();
+
+    /**
+     * The lowest offset of a snapshot that may need packed files, although the cleaner cannot tell
+     * which. A base is newer than its delta file, so all files from that offset on must stay.
+     */
+    private long unknownFrom = Long.MAX_VALUE;
+
     /** Tests whether the log still has a producer ID. Null until {@link #isLive} first needs it. */
     private LongPredicate isPresent;
 
@@ -123,6 +127,10 @@ public final class PackedFileCleaner {
     }
 
     private void run() throws IOException {
+        if (!view.listing().unknownSnapshots().isEmpty()) {
+            throw new IOException(
+                    "the name of " + view.listing().unknownSnapshots().get(0) + " has an unknown form");
+        }
         for (Path path : view.listing().packed()) {
             examine(path);
         }
@@ -158,8 +166,9 @@ public final class PackedFileCleaner {
                 linked.add(file.id());
             }
         } catch (DamagedException | TooNewException e) {
-            if (wanted == null || expired.contains(wanted)) {
-                unreadable.add(path);
+            unreadable.add(path);
+            if (wanted != null && !expired.contains(wanted)) {
+                unknownFrom = Math.min(unknownFrom, wanted.offset());
             }
         }
     }
@@ -170,8 +179,12 @@ public final class PackedFileCleaner {
             return null;
         }
         try {
-            SplitSnapshot snapshot =
-                    SplitSnapshot.open(Listing.snapshot(view.listing().directory(), offset));
+            Path path = Listing.snapshot(view.listing().directory(), offset);
+            SplitSnapshot snapshot = SplitSnapshot.open(path);
+            if (snapshot == null && Files.size(path) >= SplitSnapshot.bytesFor(0)) {
+                // Its version is unknown, and it is large enough for a link.
+                unknownFrom = Math.min(unknownFrom, offset);
+            }
             return snapshot != null && snapshot.isSplit() ? snapshot : null;
         } catch (NoSuchFileException deletedMeanwhile) {
             return null;
@@ -183,21 +196,31 @@ public final class PackedFileCleaner {
         Set<FileId> needed = new HashSet<>();
         for (FileId id : linked) {
             for (PackedFile file = files.get(id); file != null && needed.add(file.id()); ) {
-                file = files.get(file.base());
+                FileId base = file.base();
+                file = files.get(base);
+                if (file == null && base != null && !expired.contains(id) && isUnreadableAt(base.offset())) {
+                    unknownFrom = Math.min(unknownFrom, base.offset());
+                }
             }
         }
         for (PackedFile file : List.copyOf(files.values())) {
-            if (!needed.contains(file.id())) {
+            if (!needed.contains(file.id()) && file.id().offset() < unknownFrom) {
                 delete(file.path());
                 files.remove(file.id());
                 folder.deleted(file.id());
             }
         }
-        for (Path path : unreadable) {
-            delete(path);
+        for (Path path : List.copyOf(unreadable)) {
+            if (Listing.offsetOf(path) < unknownFrom) {
+                delete(path);
+                unreadable.remove(path);
+            }
         }
-        unreadable.clear();
         delete(Listing.temporary(view.listing().directory()));
+    }
+
+    private boolean isUnreadableAt(long offset) {
+        return unreadable.stream().anyMatch(path -> Listing.offsetOf(path) == offset);
     }
 
     private void delete(Path path) throws IOException {

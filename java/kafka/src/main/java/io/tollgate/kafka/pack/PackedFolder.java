@@ -173,7 +173,7 @@ public final class PackedFolder {
         // But a recovery loads the snapshot at the recovery point, if it survives a power failure.
         boolean syncsFile = sync || offset <= flushedOffset;
         mayHaveFiles = true;
-        freeName(file);
+        freeName(file, id);
         PackedFileWriter out = new PackedFileWriter(file);
         try {
             try (out) {
@@ -192,14 +192,15 @@ public final class PackedFolder {
 
     /**
      * Frees this name for a new packed file. After a truncation or a crash, an old file may have
-     * the name, and may still be needed as a base. So that file is renamed. Only an unreadable one
-     * is deleted.
+     * the name, and may still be needed as a base. So that file is renamed.
+     *
+     * @param id the new file's ID. An unreadable old file gets a name that differs from it
      */
-    private void freeName(Path file) throws IOException {
+    private void freeName(Path file, FileId id) throws IOException {
         if (Files.isRegularFile(file)) {
             version++;
             if (!tryDisplace(file)) {
-                Files.delete(file);
+                Files.move(file, Listing.displaced(file.getParent(), new FileId(id.offset(), ~id.number())));
             }
         }
     }

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The packed files of a log stay small, and each of its snapshots keeps its entries. */
@@ -286,6 +287,54 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         Files.createFile(Listing.temporary(directory));
         clean();
         assertEquals(kept, Set.of(directory.toFile().list()));
+    }
+
+    /** Three snapshots, of which only the oldest is left. It needs the files of all three. */
+    private void leaveOnlyOldestSnapshot() throws IOException {
+        for (int segment = 0; segment < 3; segment++) {
+            flood(1_000);
+            roll();
+        }
+        deleteSnapshot(2_000);
+        deleteSnapshot(3_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "00000000000000001000.tollgate, 5",
+        "00000000000000002000.tollgate, 5",
+        "00000000000000001000.snapshot, 1"
+    })
+    void nothing_is_deleted_that_a_file_of_a_later_version_may_need(String name, int versionAt) throws Exception {
+        leaveOnlyOldestSnapshot();
+        Path file = directory.resolve(name);
+        byte[] bytes = Files.readAllBytes(file);
+        byte[] later = bytes.clone();
+        later[versionAt] = 9;
+        Files.write(file, later);
+        clean();
+
+        Files.write(file, bytes);
+        assertNothingIsLost();
+    }
+
+    @Test
+    void nothing_is_deleted_beside_a_snapshot_whose_name_has_an_unknown_form() throws Exception {
+        leaveOnlyOldestSnapshot();
+        Path renamed = Files.move(Listing.snapshot(directory, 1_000), directory.resolve("1k.snapshot"));
+        assertThrows(IOException.class, this::clean);
+
+        Files.move(renamed, Listing.snapshot(directory, 1_000));
+        assertNothingIsLost();
+    }
+
+    @Test
+    void an_unreadable_file_makes_way_for_a_new_one_and_is_not_deleted_for_that() throws Exception {
+        flood(1_000);
+        Files.write(Listing.packed(directory, endOffset), new byte[100]);
+        snapshot();
+        assertEquals(2, Listing.of(directory).packed().size());
+        assertNothingIsLost();
     }
 
     @Test
