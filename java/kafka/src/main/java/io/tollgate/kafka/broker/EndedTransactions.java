@@ -15,8 +15,11 @@ import org.apache.kafka.storage.internals.log.TxnMetadata;
  * and is lower than without the merge: a consumer may get a record later, but never earlier.
  */
 public final class EndedTransactions {
-    /** The maximum number of ended transactions that a log keeps, in about 150 bytes each. */
+    /** The maximum number of ended transactions that a log keeps after a merge. */
     public static final int MAX = 256;
+
+    /** The heap that Kafka needs for one ended transaction, in bytes. */
+    public static final int BYTES = 150;
 
     private EndedTransactions() {}
 
@@ -27,9 +30,17 @@ public final class EndedTransactions {
      * <p>The oldest transaction never grows. Otherwise a high watermark that always lags by more
      * than {@link #MAX} transactions would never pass it, and consumers would wait forever.
      *
+     * <p>A replay brings back transactions that the high watermark has long passed. They are
+     * removed first, as Kafka would do after the replay. If they were merged with later ones, the
+     * last stable offset would fall back to them.
+     *
      * @param byFirstOffset Kafka's map, whose values are {@code TxnMetadata}
      */
-    public static void merge(NavigableMap<Long, ?> byFirstOffset) {
+    public static void merge(NavigableMap<Long, ?> byFirstOffset, long highWatermark) {
+        while (!byFirstOffset.isEmpty()
+                && ((TxnMetadata) byFirstOffset.firstEntry().getValue()).lastOffset.getAsLong() < highWatermark) {
+            byFirstOffset.pollFirstEntry();
+        }
         while (byFirstOffset.size() > MAX) {
             Map.Entry<Long, ?> second = byFirstOffset.higherEntry(byFirstOffset.firstKey());
             Map.Entry<Long, ?> third = byFirstOffset.higherEntry(second.getKey());

@@ -22,6 +22,7 @@ import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.Forecaster;
 import io.tollgate.kafka.heap.steps.Forgetter;
 import io.tollgate.kafka.heap.steps.HeapDiagnostics;
+import io.tollgate.kafka.heap.steps.Merger;
 import io.tollgate.kafka.heap.steps.Packer;
 import io.tollgate.kafka.heap.steps.Refuser;
 import io.tollgate.kafka.heap.steps.Sensors;
@@ -65,6 +66,7 @@ public final class HeapBudget {
     private final Brokers brokers = new Brokers();
     private final StockLimit stockLimit = new StockLimit(usage);
     private final SnapshotShares shares = new SnapshotShares(stockLimit);
+    private final Merger merger;
     private final LogEvents events;
     private final Disks disks;
     private final Snapshots snapshots;
@@ -93,6 +95,7 @@ public final class HeapBudget {
         UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, ledger, coordinators, diagnostics);
         packer = new Packer(jvm, planner, logs, usage, steps);
         forgetter = new Forgetter(jvm, planner, logs, usage, steps, oldProducers::record);
+        merger = new Merger(planner, logs, usage, stockLimit);
         refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
         sensors = new Sensors(usage, jvm, steps, planner, parts);
         space = new DiskSpace(jvm, logs, usage, shares);
@@ -125,6 +128,7 @@ public final class HeapBudget {
                 brokers,
                 counter,
                 packer,
+                merger,
                 forgetter,
                 refuser,
                 sensors,
@@ -240,6 +244,10 @@ public final class HeapBudget {
 
     public LogEvents events() {
         return events;
+    }
+
+    public Merger merger() {
+        return merger;
     }
 
     public Snapshots snapshots() {

@@ -307,7 +307,7 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /** Whether the mode lets the agent pack this log's state. */
-    public boolean mayPack(TrackedLog log) {
+    private boolean mayPack(TrackedLog log) {
         return planner.latest(log.phase()).policy().allows(Capability.PACK);
     }
 }

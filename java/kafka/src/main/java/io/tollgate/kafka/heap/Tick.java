@@ -9,6 +9,7 @@ import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.steps.Forecaster;
 import io.tollgate.kafka.heap.steps.Forgetter;
+import io.tollgate.kafka.heap.steps.Merger;
 import io.tollgate.kafka.heap.steps.Packer;
 import io.tollgate.kafka.heap.steps.Refuser;
 import io.tollgate.kafka.heap.steps.Sensors;
@@ -35,6 +36,7 @@ final class Tick {
     private final Brokers brokers;
     private final UsageCounter counter;
     private final Packer packer;
+    private final Merger merger;
     private final Forgetter forgetter;
     private final Refuser refuser;
     private final Sensors sensors;
@@ -54,6 +56,7 @@ final class Tick {
             Brokers brokers,
             UsageCounter counter,
             Packer packer,
+            Merger merger,
             Forgetter forgetter,
             Refuser refuser,
             Sensors sensors,
@@ -69,6 +72,7 @@ final class Tick {
         this.brokers = brokers;
         this.counter = counter;
         this.packer = packer;
+        this.merger = merger;
         this.forgetter = forgetter;
         this.refuser = refuser;
         this.sensors = sensors;
@@ -98,6 +102,7 @@ final class Tick {
             // The newly packed entries lower the limit on unpacked ones, so more packing may be
             // due. That must not wait for the next tick, because eviction can take long.
             packer.tick(planner.current());
+            merger.tick(policy);
             forgetter.tick(planner.current());
         }
         Plan plan = planner.renew();

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.broker.EndedTransactions;
+import io.tollgate.kafka.broker.HighWatermarks;
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.KafkaProducerState;
 import io.tollgate.kafka.broker.KafkaSettings;
@@ -66,6 +66,7 @@ public final class HeapCallbacks {
     public static void opened(Object kafkasLog, Object manager, Object lock) {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {
+            log.ended().follow(() -> HighWatermarks.of(kafkasLog));
             budget().events().opened(log, lock, () -> LastRecords.isCompacted(kafkasLog));
         }
     }
@@ -95,11 +96,11 @@ public final class HeapCallbacks {
         }
     }
 
-    /** Merges a log's oldest ended transactions, unless the mode forbids packing. */
+    /** Merges a log's oldest ended transactions, if the heap needs that and the mode allows it. */
     public static void hasTooManyEnded(Object manager, NavigableMap<Long, ?> ended) {
         TrackedLog log = Managers.logOf(manager);
-        if (log != null && budget().events().mayPack(log)) {
-            EndedTransactions.merge(ended);
+        if (log != null) {
+            budget().merger().hasTooMany(log, ended);
         }
     }
 

@@ -18,22 +18,23 @@ class EndedTransactionsTest {
     private final TreeMap<Long, TxnMetadata> stock = new TreeMap<>();
     private final TreeMap<Long, TxnMetadata> merged = new TreeMap<>();
 
+    private long highWatermarkInReplay;
+
+    @Test
+    void a_replay_leaves_the_last_stable_offset_where_it_was() {
+        for (int seed = 0; seed < 20; seed++) {
+            Random random = new Random(seed);
+            highWatermarkInReplay = random.nextInt(MANY);
+            completeOverlapping(random);
+            assertEquals(stable(stock, highWatermarkInReplay), stable(merged, highWatermarkInReplay), "seed " + seed);
+        }
+    }
+
     @Test
     void overlapping_transactions_never_become_stable_early() {
         for (int seed = 0; seed < 20; seed++) {
             Random random = new Random(seed);
-            stock.clear();
-            merged.clear();
-            List<Long> open = new ArrayList<>();
-            int maxOpen = 1 + random.nextInt(2 * EndedTransactions.MAX);
-            long end = 0;
-            while (stock.size() < MANY) {
-                if (open.size() < maxOpen) {
-                    open.add(end++);
-                } else {
-                    complete(open.remove(random.nextInt(open.size())), end++);
-                }
-            }
+            long end = completeOverlapping(random);
             assertEquals(EndedTransactions.MAX, merged.size());
             assertEquals(stock.firstKey(), merged.firstKey(), "seed " + seed);
 
@@ -54,13 +55,30 @@ class EndedTransactionsTest {
         }
     }
 
+    /** Begins anew, ends many transactions in any order, and returns the end offset. */
+    private long completeOverlapping(Random random) {
+        stock.clear();
+        merged.clear();
+        List<Long> open = new ArrayList<>();
+        int maxOpen = 1 + random.nextInt(2 * EndedTransactions.MAX);
+        long end = 0;
+        while (stock.size() < MANY) {
+            if (open.size() < maxOpen) {
+                open.add(end++);
+            } else {
+                complete(open.remove(random.nextInt(open.size())), end++);
+            }
+        }
+        return end;
+    }
+
     private void complete(long firstOffset, long lastOffset) {
         for (TreeMap<Long, TxnMetadata> ended : List.of(stock, merged)) {
             TxnMetadata transaction = new TxnMetadata(1, firstOffset);
             transaction.lastOffset = OptionalLong.of(lastOffset);
             ended.put(firstOffset, transaction);
         }
-        EndedTransactions.merge(merged);
+        EndedTransactions.merge(merged, highWatermarkInReplay);
     }
 
     /** Moves the high watermark as Kafka does, and returns the last stable offset. */

@@ -31,6 +31,7 @@ final class Broker {
     private static final int OPEN_TRANSACTIONS_BYTES = 100 * 600;
 
     final List<Partition> partitions = new ArrayList<>();
+    final long heapBytes;
     /** Steps and log messages, for a failure. */
     final List<String> story = new ArrayList<>();
 
@@ -41,7 +42,6 @@ final class Broker {
     private final Losses losses;
     private final Writes writes = new Writes();
     private final Random secrets;
-    private final long heapBytes;
     private volatile long nowMs = 1_800_000_000_000L;
     private int expirationMs = Log.DAY_MS;
     private int leaderEpoch;

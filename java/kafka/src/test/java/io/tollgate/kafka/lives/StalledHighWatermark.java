@@ -8,12 +8,15 @@ import java.util.Map;
 /**
  * An episode of a {@link Life}: many transactions end while the high watermark stands still, and
  * then it catches up. The log must keep few of them, and yet have the last stable offset of its
- * stock twin. That offset may be lower only while the high watermark crosses the older ones. In a
+ * stock twin. That offset may be lower only while the high watermark crosses the older ones, and never
+ * lower than before the stall. In a
  * mode that does not pack, the log must not differ at all.
  */
 final class StalledHighWatermark {
-    /** The number of ended transactions that a log keeps at most, according to docs/heap.md. */
+    /** The number of ended transactions that a log keeps after a merge, according to docs/heap.md. */
     private static final int MAX_KEPT = 256;
+
+    private static final int ENDED_BYTES = 150;
     /** The number of the newest transactions, none of which the agent may merge. */
     private static final int NEWEST = MAX_KEPT - 2;
 
@@ -36,6 +39,8 @@ final class StalledHighWatermark {
         broker.tell(mayMerge ? "stalled high watermark" : "stalled high watermark without packing", partition.name);
         // An open transaction would hold the last stable offset, and hide the ended ones.
         logs.replicate(partition, partition.clients.timeout(), null);
+        // A replay brings these back, although they are stable.
+        logs.replicate(partition, partition.clients.transactions(10, 2), null);
         long start = partition.stock.endOffset();
         broker.step(partition, log -> log.holdHighWatermark(true), null);
         int maxOpen = dice.oneOf(1, 4);
@@ -58,7 +63,7 @@ final class StalledHighWatermark {
         int kept = partition.guarded.endedTransactions();
         if (!mayMerge) {
             partition.assertSame("ended transactions", partition.stock.endedTransactions(), kept);
-        } else if (kept > MAX_KEPT) {
+        } else if (kept > MAX_KEPT + broker.heapBytes / 4 / ENDED_BYTES) {
             throw new AssertionError(partition.name + " keeps " + kept + " ended transactions");
         }
     }
@@ -85,7 +90,8 @@ final class StalledHighWatermark {
             partition.guarded.setHighWatermark(offset);
             long ofStock = partition.stock.lastStableOffset();
             long ofGuarded = partition.guarded.lastStableOffset();
-            if (!twins.excuses.useIf(offset < exactFrom && ofGuarded < ofStock, Excuse.MERGED_TRANSACTIONS)) {
+            boolean isDelayed = offset < exactFrom && ofGuarded < ofStock && ofGuarded >= start;
+            if (!twins.excuses.useIf(isDelayed, Excuse.MERGED_TRANSACTIONS)) {
                 partition.assertSame("last stable offset at a high watermark of " + offset, ofStock, ofGuarded);
             }
         }

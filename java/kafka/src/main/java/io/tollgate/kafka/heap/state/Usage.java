@@ -55,6 +55,7 @@ public final class Usage {
     private final AtomicLongArray inCoordinator = new AtomicLongArray(Kind.ALL.size());
 
     private final AtomicLong packedEntries = new AtomicLong();
+    private final AtomicLong endedTransactions = new AtomicLong();
     private final AtomicLong addedEntries = new AtomicLong();
     private final AtomicLong unpacks = new AtomicLong();
     private volatile TickReadings readings = new TickReadings(0, 0, 1, 1, false, false);
@@ -84,6 +85,17 @@ public final class Usage {
         if (difference != 0) {
             bytes.addAndGet(kind.ordinal(), difference);
         }
+    }
+
+    void addEndedTransactions(int difference) {
+        if (difference != 0) {
+            endedTransactions.addAndGet(difference);
+        }
+    }
+
+    /** Returns how many ended transactions a merge in all logs would remove. No {@link Kind} has them. */
+    public long endedTransactions() {
+        return endedTransactions.get();
     }
 
     /** Counts entries that Kafka has added or loaded. */
