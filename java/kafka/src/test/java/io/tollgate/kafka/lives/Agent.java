@@ -49,9 +49,6 @@ public interface Agent {
     /** Shows the guard a produce request for this log. */
     Answer produce(Log log, RawBatch batch);
 
-    /** Whether the budget has a thread. */
-    boolean isTicking();
-
     /** A minute passes, and each thread that has periodic work does it. */
     void tick();
 

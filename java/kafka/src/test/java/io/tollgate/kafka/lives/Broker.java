@@ -32,6 +32,7 @@ final class Broker {
 
     final List<Partition> partitions = new ArrayList<>();
     final long heapBytes;
+    final StockLimitModel stockLimit;
     /** Steps and log messages, for a failure. */
     final List<String> story = new ArrayList<>();
 
@@ -62,6 +63,7 @@ final class Broker {
             partitions.add(new Partition(name, new Clients(random, this::nowMs, hasTransactions), twins));
         }
         losses = new Losses(twins, partitions);
+        stockLimit = new StockLimitModel(twins, partitions, heapBytes);
         setClock(nowMs);
     }
 
@@ -137,6 +139,7 @@ final class Broker {
 
     void change(Map<String, String> settings) {
         harm.configure(settings);
+        stockLimit.setShare(harm.share());
         agent.change(settings);
     }
 
@@ -318,10 +321,11 @@ final class Broker {
     void stop(Crash crash) throws Exception {
         tick();
         compare(partitions);
-        boolean isSafeToRemove = agent != null
-                && agent.isTicking()
-                && agent.packedEntries() == 0
-                && agent.usedBytes() <= harm.minBudgetBytes();
+        // The stop may have to write a split snapshot again, for which it needs a sound disk.
+        boolean isDiskSound = twins.guardedDisk.fault == null && !twins.guardedDisk.isNearlyFull();
+        boolean isSafeToRemove = agent != null && isDiskSound && stockLimit.holdsNow();
+        twins.saw("safe stop with packed entries", isSafeToRemove && agent.packedEntries() > 0 ? 1 : 0);
+        twins.saw("safe stop after the stock limit", isSafeToRemove && twins.excuses.areAllAllowed() ? 1 : 0);
         plan(crash);
         if (agent != null) {
             agent.stop();
@@ -437,6 +441,10 @@ final class Broker {
             twins.saw(line.replaceFirst("^(Tollgate( [a-z]+){1,4}).*", "$1"), line.startsWith("Tollgate") ? 1 : 0);
             twins.saw("room left for Kafka", line.contains("must stay free for Kafka") ? 1 : 0);
         }
+        stockLimit.setShare(agent == null ? 0 : harm.share());
+        stockLimit.checkStep();
+        boolean packsUnseen = agent != null && agent.packedEntries() > 0 && !twins.excuses.areAllAllowed();
+        twins.saw("packed entries within the stock limit", packsUnseen ? 1 : 0);
         losses.findDiscarded(lines);
         if (agent != null) {
             if (agent.faults() > 0 || lines.stream().anyMatch(line -> line.startsWith("Tollgate internal error"))) {

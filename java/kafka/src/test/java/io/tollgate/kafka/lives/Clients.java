@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /** Draws the batches of one partition's producers: good ones, retries, zombies and floods. */
@@ -47,6 +48,7 @@ final class Clients {
     private final List<Producer> flooders = new ArrayList<>();
 
     private long nextId = 1_000;
+    private IntSupplier maxFlood = () -> Integer.MAX_VALUE;
 
     Clients(Random random, LongSupplier nowMs, boolean haveTransactions) {
         this.random = random;
@@ -57,6 +59,10 @@ final class Clients {
         for (int i = 0; areOdd && i < ODD_IDS.length; i++) {
             producers.set(i, new Producer(ODD_IDS[i], haveTransactions && i % 3 == 0));
         }
+    }
+
+    void limitFloods(IntSupplier maxProducers) {
+        maxFlood = maxProducers;
     }
 
     /** So that the rest of the life still shows something. */
@@ -121,10 +127,11 @@ final class Clients {
     }
 
     /**
-     * Returns one batch from each of {@code count} new producers. A transactional batch is followed
+     * Returns one batch from each of up to {@code wanted} new producers. A transactional batch is followed
      * by the marker that ends its transaction.
      */
-    List<RawBatch> flood(int count, long ageMs, boolean isTransactional) {
+    List<RawBatch> flood(int wanted, long ageMs, boolean isTransactional) {
+        int count = Math.min(wanted, maxFlood.getAsInt());
         List<RawBatch> batches = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             Producer producer = new Producer(nextId++, isTransactional);

@@ -141,6 +141,10 @@ public final class Disk {
         isNearlyFull = bytes < AMPLE_BYTES;
     }
 
+    boolean isNearlyFull() {
+        return isNearlyFull;
+    }
+
     long freeBytes() {
         try {
             return capacity == null ? Long.MAX_VALUE : capacity.free();

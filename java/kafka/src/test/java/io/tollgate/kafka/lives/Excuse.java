@@ -1,5 +1,7 @@
 package io.tollgate.kafka.lives;
 
+import java.util.Set;
+
 /**
  * Each reason for which the lives accept what would otherwise fail them. A fault can hide behind
  * any of these, so {@link Excuses} fails a run in which one has become common.
@@ -77,6 +79,9 @@ enum Excuse {
     UNSYNCED_FILE(4),
     /** A load could not shrink a full file before it began the next. */
     FURTHER_COPY(4);
+
+    /** Kafka's own behaviour. No other excuse counts while a stock broker would live. */
+    static final Set<Excuse> OF_KAFKA = Set.of(NEITHER_STARTS, NEITHER_COMPACTS);
 
     /** How many of a hundred lives need it, rounded up. {@code make test-lives} prints that. */
     final int usualPercent;

@@ -32,7 +32,6 @@ final class Harm {
     private String mode = "observe";
     private double share = DEFAULT_SHARE;
 
-    private double minShare = DEFAULT_SHARE;
     private long minIdleMs;
     private boolean expectsCleaner;
     private boolean hasStarted;
@@ -52,14 +51,12 @@ final class Harm {
         mode = MODES.contains(givenMode) ? givenMode : mode;
         String givenShare = settings.getOrDefault(PREFIX + "heap.share", "" + DEFAULT_SHARE);
         share = givenShare.matches("[\\d.]+") ? Double.parseDouble(givenShare) : share;
-        minShare = share > 0 ? Math.min(minShare, share) : minShare;
         expectsCleaner = !"false".equals(settings.get("log.cleaner.enable"));
         minIdleMs = Long.parseLong(settings.getOrDefault(PREFIX + "min.idle.ms", "900000"));
     }
 
-    /** The least that the agent has had in this run. */
-    long minBudgetBytes() {
-        return (long) (minShare * heapBytes);
+    double share() {
+        return share;
     }
 
     void endStartup() {

@@ -83,6 +83,16 @@ final class Histories {
         replays = false;
     }
 
+    /** The producers that have ever written. */
+    long producers() {
+        return byId.size();
+    }
+
+    /** At least the transactions that have ever begun. */
+    long transactions() {
+        return begunInLife;
+    }
+
     long maxOpenInStep() {
         return maxOpenInStep;
     }

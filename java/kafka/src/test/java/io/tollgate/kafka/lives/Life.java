@@ -24,6 +24,7 @@ final class Life {
     /** The producers whose packed entries take a little less than the smallest budget. */
     private static final int LEAK_WAVE = 700;
 
+    private static final int SPARED_PRODUCERS = 650;
     private static final int EMPTY_FILE_BYTES = 62;
 
     private enum Event {
@@ -85,8 +86,16 @@ final class Life {
         boolean hasTransactions = random.nextInt(3) > 0;
         twins.saw("life without transactions", hasTransactions ? 0 : 1);
         broker = new Broker(twins, random, 4L * settings.budgetEntries * ENTRY_BYTES, hasTransactions);
+        if (settings.staysWithinStockLimit) {
+            broker.partitions.forEach(one -> one.clients.limitFloods(this::maxFloodWithinLimit));
+        }
         faults = new DiskFaults(twins, broker, dice);
         logs = new LogOperations(twins, broker, dice, settings, faults);
+    }
+
+    /** Leaves space for the requests that follow, and for a stalled high watermark. */
+    private int maxFloodWithinLimit() {
+        return Math.max(1, broker.stockLimit.spareProducers() - SPARED_PRODUCERS);
     }
 
     List<String> story() {
@@ -137,6 +146,7 @@ final class Life {
             }
             twins.saw("failed call", twins.guardedDisk.failedCalls);
             end();
+            twins.saw("whole life within the stock limit", twins.excuses.areAllAllowed() ? 0 : 1);
         } catch (Broker.BothFail e) {
             twins.saw("log on which Kafka itself fails", 1);
         } finally {

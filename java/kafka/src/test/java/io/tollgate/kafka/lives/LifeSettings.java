@@ -15,6 +15,9 @@ final class LifeSettings {
     /** The unpacked entries that fill the budget. */
     final int budgetEntries;
 
+    /** Whether floods are cut short, so that a stock broker could hold them. */
+    final boolean staysWithinStockLimit;
+
     // The percentage of steps or startups that have each of these:
     final int crashes;
     final int diskErrors;
@@ -39,7 +42,8 @@ final class LifeSettings {
     LifeSettings(Dice dice, Twins twins) {
         this.dice = dice;
         random = dice.random;
-        budgetEntries = dice.oneOf(10, 15, 30, 100);
+        staysWithinStockLimit = dice.chance(25);
+        budgetEntries = staysWithinStockLimit ? 600 : dice.oneOf(10, 15, 30, 100);
         crashes = dice.oneOf(0, 4, 12);
         diskErrors = dice.oneOf(0, 0, 15);
         fullDisks = dice.oneOf(0, 0, 0, 15);

@@ -56,6 +56,7 @@ final class StalledHighWatermark {
 
         int stored = (int) (partition.stock.endOffset() - start);
         catchUp(start, mayMerge ? start + lengthOfOlder(batches.subList(0, stored)) : start);
+        twins.saw("stall within the stock limit", mayMerge && !twins.excuses.areAllAllowed() ? 1 : 0);
         broker.step(partition, log -> log.holdHighWatermark(false), null);
     }
 

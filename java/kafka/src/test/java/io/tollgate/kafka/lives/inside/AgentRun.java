@@ -118,11 +118,6 @@ public final class AgentRun implements Agent, Jvm {
     }
 
     @Override
-    public boolean isTicking() {
-        return threads.containsKey("tollgate-heap");
-    }
-
-    @Override
     public void tick() {
         nowMs += TICK_MS;
         threads.values().forEach(LongSupplier::getAsLong);
