@@ -176,7 +176,7 @@ final class Diagnosis {
         }
     }
 
-    private static String time(long seconds) {
+    static String time(long seconds) {
         long minutes = Math.max(1, seconds / 60);
         return minutes < 120 ? minutes + " min" : minutes / 60 + " h";
     }

@@ -24,6 +24,7 @@ final class Json {
                 field("limit_percent", reading.limitPercent()),
                 field("step", reading.number("HeapStep")),
                 field("next_step_seconds", reading.number("HeapNextStepSeconds")),
+                field("removal_idle_seconds", reading.removalIdleSeconds()),
                 field("parts_off", reading.partsOff()),
                 field("top_kind", reading.text("HeapTopKind")),
                 field("top_topic", reading.text("HeapTopTopic")),

@@ -33,6 +33,7 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
         "HeapBudgetBytes",
         "HeapUsedBytes",
         "PackedEntries",
+        "RemovalIdleSeconds",
         "HeapTopKind",
         "HeapTopTopic",
         "HeapTopClient",
@@ -79,6 +80,11 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
     /** @return the gauge; null without a budget, where its 0 would look like good news */
     Long limitPercent() {
         return isBudgetOn() ? number("HeapLimitPercent") : null;
+    }
+
+    /** Returns {@code RemovalIdleSeconds}: -1 if a removal would forget nobody, or null if unknown. */
+    Long removalIdleSeconds() {
+        return attributes.get("RemovalIdleSeconds") instanceof Long seconds ? seconds : null;
     }
 
     /** @return null if the agent does not say */

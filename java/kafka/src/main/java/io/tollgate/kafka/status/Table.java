@@ -30,6 +30,7 @@ final class Table {
             table.append(detail("topic:", topic(row.reading())));
             table.append(detail("client:", row.reading().text("HeapTopClient")));
             table.append(detail("next:", row.next() == null ? "Nothing to do." : row.next()));
+            table.append(detail("remove:", removal(row)));
         }
         return table.toString();
     }
@@ -40,6 +41,21 @@ final class Table {
         String kind = reading.text("HeapTopKind");
         boolean isInTopics = "entries".equals(kind) || "open transactions".equals(kind);
         return topic == null && isInTopics ? "none stands out: the " + kind + " are spread over several topics" : topic;
+    }
+
+    /** Returns what a removal of the agent would cost, or null if that is unknown. */
+    private static String removal(Row row) {
+        Long seconds = row.reading().removalIdleSeconds();
+        // A broker that is starting has not loaded all producers yet.
+        if (seconds == null || row.node().kind() == Node.Kind.STARTING) {
+            return null;
+        }
+        if (seconds < 0) {
+            return "A restart without the agent would forget no producer.";
+        }
+        String whom =
+                seconds < 60 ? "that may be active" : "that have been idle for at least " + Diagnosis.time(seconds);
+        return "A restart without the agent would forget producers " + whom + " (docs/install.md).";
     }
 
     private static List<String> cells(Row row) {

@@ -97,6 +97,24 @@ class StatusCommandTest {
         return new FakeBean(Map.of("Tokens", tokens, "Throttled", throttled)::get);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            -1   | would forget no producer
+            0    | would forget producers that may be active
+            7200 | would forget producers that have been idle for at least 2 h
+            """)
+    void it_says_what_a_removal_would_forget(long seconds, String words) throws Exception {
+        String address = broker("PackedEntries=9 RemovalIdleSeconds=" + seconds);
+        Run.status(address).assertSays(0, "remove: A restart without the agent " + words);
+        Run.status("--json", address).assertSays(0, "\"removal_idle_seconds\": " + seconds + ",");
+    }
+
+    @Test
+    void a_broker_that_is_starting_promises_nothing_about_a_removal() throws Exception {
+        String starting = node(1, 1, Map.of("", bean("RemovalIdleSeconds=-1")));
+        assertFalse(Run.status(starting).output().contains("remove:"));
+    }
+
     @Test
     void each_broker_has_a_row_and_the_worst_sets_the_exit_status() throws Exception {
         String healthy = broker("");
