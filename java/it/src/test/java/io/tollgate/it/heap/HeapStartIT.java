@@ -92,7 +92,7 @@ class HeapStartIT {
             older = files.snapshot();
             // Kafka keeps an older snapshot only where a segment begins.
             files.roll();
-            files.addProducers(600_000);
+            files.addProducers(500_000);
             damaged = files.snapshot();
             end = files.endOffset();
         }

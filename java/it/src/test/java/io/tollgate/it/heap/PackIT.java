@@ -32,7 +32,7 @@ import org.junit.jupiter.api.TestMethodOrder;
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PackIT {
-    private static final int PRODUCERS = 26_000;
+    private static final int PRODUCERS = 20_000;
     /** Above the IDs that the transactional producers get. */
     private static final long FIRST_ID = 100_000;
 
@@ -148,8 +148,9 @@ class PackIT {
     @Test
     @Order(7)
     void the_broker_starts_without_the_agent_and_knows_what_is_open_or_new() throws Exception {
-        // After a clean stop, the snapshots share one budget.
-        int max = heap.entriesIn(1);
+        // Split snapshots share one budget. In mode observe, the logs that a startup has left
+        // unpacked keep whole snapshots, and may add another.
+        int max = heap.entriesIn(2);
         broker.stop();
         builder.agent(null);
         heap.startAgain(PARTITIONS);

@@ -165,7 +165,7 @@ public final class HeapBudget {
 
     private void configured(Settings settings) {
         shares.configure(Policy.limitsForLoads(settings, jvm.heapBytes(), jvm.workingBytes()));
-        stockLimit.configure(Policy.stockLimit(settings, jvm.heapBytes()));
+        stockLimit.configure(Policy.stockLimit(settings, jvm.heapBytes(), jvm.workingBytes()));
         wake();
     }
 

@@ -73,11 +73,13 @@ public record Policy(
 
     /**
      * Returns the most producer state that a broker without the agent is taken to hold, in bytes.
-     * That is the whole heap. A share below 25 % lowers it, as it lowers the other thresholds.
+     * That is all of the heap that Kafka does not need for its work. A share below 25 % lowers it to
+     * four budgets.
      */
-    public static long stockLimit(Settings settings, long heapBytes) {
+    public static long stockLimit(Settings settings, long heapBytes, long workingBytes) {
+        long usable = Math.max(heapBytes - workingBytes, Limits.scale(MIN_SHARE_FOR_LOADS, heapBytes));
         double share = settings.decimal(Setting.HEAP_SHARE);
-        return share == 0 ? heapBytes : Limits.scale(Math.min(1, share / MIN_SHARE_FOR_LOADS), heapBytes);
+        return share == 0 ? usable : Math.min(usable, Limits.scale(share / MIN_SHARE_FOR_LOADS, heapBytes));
     }
 
     private static Limits limitsOf(double share, Settings settings, long heapBytes, long workingBytes) {

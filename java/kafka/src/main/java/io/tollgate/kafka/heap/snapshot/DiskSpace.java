@@ -52,7 +52,18 @@ public final class DiskSpace {
      * @throws IOException if the file would cut into Kafka's disk headroom
      */
     public Closeable claim(Path directory, long bytes) throws IOException {
-        long headroom = headroom();
+        return claim(directory, bytes, headroom());
+    }
+
+    /**
+     * Claims disk space for the files of a loading log's snapshot. They take the place of Kafka's
+     * own snapshot, so they leave only what the running recoveries need, and the minimum headroom.
+     */
+    Closeable claimInLoad(Path directory, long bytes) throws IOException {
+        return claim(directory, bytes, MIN_HEADROOM_BYTES + bytesOfRecoveries());
+    }
+
+    private Closeable claim(Path directory, long bytes, long headroom) throws IOException {
         // Claim before reading the free space, so that each earlier file counts either as a claim
         // or as used space.
         long ofOthers = claimed.getAndAdd(bytes);

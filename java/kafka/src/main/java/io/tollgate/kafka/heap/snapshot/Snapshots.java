@@ -196,7 +196,7 @@ public final class Snapshots {
      * need no claim: they take the place of Kafka's own snapshot, which would be larger.
      */
     private Closeable claim(TrackedLog log, long bytes) throws IOException {
-        return log.isLoading() ? space.claim(log.state().directory(), bytes) : () -> {};
+        return log.isLoading() ? space.claimInLoad(log.state().directory(), bytes) : () -> {};
     }
 
     /** Returns how many entries the snapshot of a loaded log may have. */
@@ -215,7 +215,7 @@ public final class Snapshots {
      */
     private long grantInLoad(TrackedLog log) {
         boolean packs = disks.hasPacked() || usage.packedEntries() > 0;
-        boolean isWithinLimit = !stockLimit.isExceeded();
+        boolean isWithinLimit = !stockLimit.isExceededInLoad();
         if (!packs || isWithinLimit && space.fitsWholeInLoad(log)) {
             return Long.MAX_VALUE;
         }

@@ -12,7 +12,7 @@ import io.tollgate.kafka.heap.policy.Limits;
  * DescribeProducers lists them all. Beyond it, both would be too large for the heap.
  *
  * <p>The answer errs towards yes. Each entry counts with its smallest size, and the state may take
- * the whole heap. A wrong yes makes a start without the agent run out of memory, which is loud and
+ * nearly all heap. A wrong yes makes a start without the agent run out of memory, which is loud and
  * loses nothing. A wrong no would silently cost that start its producers.
  */
 public final class StockLimit {
@@ -25,6 +25,8 @@ public final class StockLimit {
      */
     private volatile Boolean wasExceededAtStop;
 
+    private volatile boolean wasExceededInLoad;
+
     public StockLimit(Usage usage) {
         this.usage = usage;
     }
@@ -33,6 +35,7 @@ public final class StockLimit {
     public void configure(long bytes) {
         limitBytes = bytes;
         wasExceededAtStop = null;
+        wasExceededInLoad = false;
     }
 
     /** Notes that shutdown begins. The answer then stays as it is now. */
@@ -42,6 +45,17 @@ public final class StockLimit {
 
     public boolean isExceeded() {
         return isExceededWith(0);
+    }
+
+    /**
+     * Whether the limit is exceeded, or was at an earlier call in this startup. A recovery drops a
+     * log's entries after each segment and loads them again, so the usage is often too low.
+     */
+    public boolean isExceededInLoad() {
+        if (isExceeded()) {
+            wasExceededInLoad = true;
+        }
+        return wasExceededInLoad;
     }
 
     /** Whether the limit is exceeded if these entries, which the usage lacks, count too. */

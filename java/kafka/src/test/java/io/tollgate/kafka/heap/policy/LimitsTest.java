@@ -9,8 +9,20 @@ import io.tollgate.kafka.jvm.Jvm;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LimitsTest {
+    @ParameterizedTest
+    @CsvSource({"128, 0.25, 80", "128, 0.5, 80", "128, 0, 80", "128, 0.125, 64", "6144, 0.25, 6096", "40, 0.25, 10"})
+    void the_stock_limit_leaves_kafka_its_working_memory_and_is_at_most_four_budgets(
+            long heapMib, String share, long limitMib) {
+        Settings settings = Simulation.settings(Map.of("producer.id.quota.heap.share", share));
+        assertEquals(
+                limitMib << 20,
+                Policy.stockLimit(settings, heapMib << 20, Jvm.real().workingBytes()));
+    }
+
     private static final long MB = 1 << 20;
 
     private static Limits limits(long heapMb, String hasCleaner) {

@@ -12,6 +12,7 @@ import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.LogOnDisk;
 import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.log.Lines;
+import io.tollgate.kafka.pack.Entries;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import io.tollgate.kafka.pack.Stored;
 import java.io.Closeable;
@@ -110,6 +111,22 @@ class DiskSpaceTest {
         assertFalse(SplitSnapshot.open(snapshotOf(log)).isSplit());
 
         machine.freeBytes = () -> 2_200_000;
+        budget.snapshots().write(log.in(budget), snapshotOf(log), true);
+        assertTrue(SplitSnapshot.open(snapshotOf(log)).isSplit());
+    }
+
+    @Test
+    void a_recovery_beyond_the_stock_limit_goes_on_splitting_while_other_logs_load_their_entries_again()
+            throws IOException {
+        FakeLog other = new FakeLog("other");
+        budget.events().opened(other.in(budget), other, () -> false);
+        other.producers().addPacked(Entries.nonTransactionalOnes(0, 3_000));
+        other.in(budget).count();
+        FakeLog log = recovering(10, 5_000);
+        budget.snapshots().write(log.in(budget), snapshotOf(log), true);
+
+        other.clear();
+        other.in(budget).count();
         budget.snapshots().write(log.in(budget), snapshotOf(log), true);
         assertTrue(SplitSnapshot.open(snapshotOf(log)).isSplit());
     }
