@@ -67,6 +67,7 @@ class LivesIT {
             "safe stop with packed entries",
             "safe stop after the stock limit",
             "packed entries within the stock limit",
+            "stall within the stock limit",
             "whole life within the stock limit",
             "last expiry",
             "Tollgate cannot write its file",

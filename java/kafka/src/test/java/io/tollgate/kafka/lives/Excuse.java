@@ -18,19 +18,19 @@ enum Excuse {
      */
     MARKER_WITHOUT_EPOCH(1),
     /** The agent has forgotten this very producer, for a cause that {@link Losses} accepts. */
-    FORGOTTEN(60),
+    FORGOTTEN(32),
     /** A producer came back after one of those, so a twin knows fewer of its batches. */
-    SHORTER_HISTORY(31),
+    SHORTER_HISTORY(18),
 
     // Offsets that differ:
     /** The last stable offset is lower, because the high watermark is among merged transactions. */
-    MERGED_TRANSACTIONS(10),
+    MERGED_TRANSACTIONS(6),
 
     // Steps that change or are left out:
     /** The twins may answer this producer differently, so both fetch its batch. */
-    FETCHED_REQUEST(25),
+    FETCHED_REQUEST(10),
     /** The two cleaners would keep different batches. */
-    NO_COMPACTION(7),
+    NO_COMPACTION(2),
     /** A rollback has left only one twin without entries, so it alone would replay nothing. */
     EMPTY_AFTER_ROLLBACK(1),
     /** Kafka cannot replay a non-transactional batch within its producer's open transaction. */
@@ -40,7 +40,7 @@ enum Excuse {
 
     // Forgetting that seems early:
     /** The state reaches the threshold only with the open transactions of this step. */
-    OPEN_TRANSACTIONS(11),
+    OPEN_TRANSACTIONS(18),
     /** The same with those of earlier steps, which a replay opens again. */
     REPLAYED_TRANSACTIONS(2),
     /** The same with those of a step at the same time, whose round of eviction may go on. */
@@ -56,17 +56,17 @@ enum Excuse {
 
     // Entries that a rollback loses:
     /** Kafka alone loads only its own part of a split snapshot. */
-    START_WITHOUT_AGENT(26),
+    START_WITHOUT_AGENT(15),
     /** The same after a safe stop, because Kafka falls back from a damaged snapshot to an older. */
     DAMAGE_AFTER_SAFE_STOP(1),
 
     // Snapshots that Kafka discards. The stock twin's is then damaged, and no entry is excused:
     /** The life has changed or deleted this file. */
-    DAMAGED_FILE(14),
+    DAMAGED_FILE(3),
     /** A read of this file has failed in this step. */
-    FAILED_READ(8),
+    FAILED_READ(4),
     /** The disk was nearly full when a load had to write this snapshot. */
-    FULL_DISK(27),
+    FULL_DISK(18),
     /** A disk error kept the agent from saving this file from the cleaner's unfinished swap. */
     ERROR_IN_SWAP(1),
     /** Kafka has finished such a swap without the agent. */
@@ -76,9 +76,9 @@ enum Excuse {
 
     // Files on a bad disk:
     /** The recovery point has passed a file whose sync has failed. */
-    UNSYNCED_FILE(4),
+    UNSYNCED_FILE(3),
     /** A load could not shrink a full file before it began the next. */
-    FURTHER_COPY(4);
+    FURTHER_COPY(1);
 
     /** Kafka's own behaviour. No other excuse counts while a stock broker would live. */
     static final Set<Excuse> OF_KAFKA = Set.of(NEITHER_STARTS, NEITHER_COMPACTS);

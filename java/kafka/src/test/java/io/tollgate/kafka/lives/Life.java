@@ -134,14 +134,16 @@ final class Life {
                 }
             }
             faults.healDisk();
-            if (settings.budgetEntries == 10 && broker.agent != null && isGuarded) {
-                if (settings.usualMode.equals("pack")) {
+            if (broker.agent != null && isGuarded) {
+                // These episodes need too many producers for a larger budget.
+                boolean packsOnly = settings.usualMode.equals("pack");
+                if (packsOnly && settings.budgetEntries <= 30) {
                     outgrowHeap();
-                } else {
+                } else if (!packsOnly && settings.budgetEntries == 10) {
                     crashInSteadyLeak();
                 }
             }
-            if (broker.agent != null && isGuarded && dice.chance(30)) {
+            if (broker.agent != null && isGuarded && dice.chance(settings.staysWithinStockLimit ? 100 : 30)) {
                 stallHighWatermark();
             }
             twins.saw("failed call", twins.guardedDisk.failedCalls);
@@ -202,7 +204,7 @@ final class Life {
     private void stallHighWatermark() throws Exception {
         Partition partition = logs.anyPartition();
         if (partition.clients.haveTransactions) {
-            boolean mayMerge = dice.chance(70);
+            boolean mayMerge = dice.chance(55);
             broker.change(mayMerge ? settings.usual() : settings.withoutPacking());
             new StalledHighWatermark(twins, broker, logs, partition, dice).run(mayMerge);
         }
