@@ -62,7 +62,7 @@ class SmallFollowers {
     private static final int FLOOD = Size.of(1, 4) * (SMALL_HEAP_MB << 20) / STOCK_ENTRY_BYTES;
     /**
      * A batch of the flood has 76 bytes, so these fill the first segment and begin a second one.
-     * The first has more producers than Kafka's own snapshot may hold on a follower.
+     * The first has more producers than Kafka's own snapshot may hold under the small share.
      */
     private static final int BEFORE_SNAPSHOT = 120_000;
 
