@@ -61,10 +61,12 @@ fn entry_bytes(heap_bytes: u64) -> u64 {
     }
 }
 
-/// The entries that fit beside the transactional IDs into the agent's `StockLimit`. That is the whole
-/// heap, or less with a smaller budget, and each entry counts at its smallest size.
+/// The entries that fit beside the transactional IDs into the agent's `StockLimit`. That is the heap
+/// without Kafka's working memory, or at most four budgets. Each entry counts at its smallest size.
 fn whole_snapshot_entries(heap_bytes: u64, settings: Settings, transactional_id_bytes: u64) -> u64 {
-    let limit_bytes = (heap_bytes as f64 * (settings.heap_share / LEAST_SHARE_FOR_SNAPSHOTS).min(1.0)) as u64;
+    let usable_bytes = heap_bytes.saturating_sub(WORKING_BYTES).max(heap_bytes / 4);
+    let limit_bytes =
+        usable_bytes.min((heap_bytes as f64 * settings.heap_share / LEAST_SHARE_FOR_SNAPSHOTS) as u64);
     let smallest_entry_bytes = if heap_bytes < WIDE_POINTERS_FROM { 264 } else { 352 };
     limit_bytes.saturating_sub(transactional_id_bytes) / smallest_entry_bytes
 }

@@ -127,7 +127,7 @@ fn after_a_crash_a_broker_without_the_agent_replays_the_active_segment() {
     assert!(advice::text(&log, &arguments)
         .contains("remove the agent. Kafka's snapshots then hold at most 595 entries."));
     // A stock broker with this heap might hold them all, so a clean stop leaves whole snapshots.
-    let text = advice::text(&log, &[&AT[..], &[&settings, "--heap", "2m"]].concat());
+    let text = advice::text(&log, &[&AT[..], &[&settings, "--heap", "8m"]].concat());
     assert!(text.contains("may fail without it") && !text.contains("then hold at most"), "{text}");
 
     fs::write(log.0.join(".kafka_cleanshutdown"), "").unwrap();
