@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  * @param segments the base offsets of the log segments
  * @param snapshots the offsets of the producer snapshots
  * @param packed the paths of the packed files
- * @param unknownSnapshots the paths of the snapshots whose names do not show an offset
+ * @param unknownSnapshots the paths of the snapshots whose names this Kafka would not give them
  */
 record Listing(
         Path directory,
@@ -50,16 +50,25 @@ record Listing(
     }
 
     private void add(Path file) {
-        Matcher name = NAME.matcher(file.getFileName().toString());
-        if (name.matches()) {
-            switch (name.group(2)) {
-                case ".log" -> segments.add(offsetOf(file));
-                case ".snapshot" -> snapshots.add(offsetOf(file));
-                default -> packed.add(file);
-            }
+        Matcher name = NAME.matcher(withAsciiDigits(file.getFileName().toString()));
+        String suffix = name.matches() ? name.group(2) : "";
+        if (suffix.equals(".log")) {
+            segments.add(offsetOf(file));
+        } else if (suffix.endsWith(".tollgate")) {
+            packed.add(file);
+        } else if (suffix.equals(".snapshot") && file.equals(snapshot(directory, offsetOf(file)))) {
+            snapshots.add(offsetOf(file));
         } else if (file.toString().endsWith(".snapshot")) {
             unknownSnapshots.add(file);
         }
+    }
+
+    private static String withAsciiDigits(String name) {
+        StringBuilder ascii = new StringBuilder();
+        for (char c : name.toCharArray()) {
+            ascii.append(Character.isDigit(c) ? Character.forDigit(Character.digit(c, 10), 10) : c);
+        }
+        return ascii.toString();
     }
 
     /**
@@ -76,8 +85,9 @@ record Listing(
         return Long.parseLong(file.getFileName().toString().substring(0, OFFSET_DIGITS));
     }
 
+    /** Returns a snapshot's path. Kafka writes its offset in the digits of the JVM's locale. */
     static Path snapshot(Path directory, long offset) {
-        return directory.resolve(String.format(Locale.ROOT, "%020d.snapshot", offset));
+        return directory.resolve(String.format(Locale.getDefault(Locale.Category.FORMAT), "%020d.snapshot", offset));
     }
 
     static Path packed(Path directory, long offset) {

@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 
@@ -247,7 +248,7 @@ final class Broker {
     private void checkSynced(Partition partition, long before, long after) throws Exception {
         for (long offset :
                 Partition.snapshots(partition.guardedFolder).subSet(before, false, Math.max(before, after), true)) {
-            Path file = partition.guardedFolder.resolve("%020d.tollgate".formatted(offset));
+            Path file = partition.guardedFolder.resolve(String.format(Locale.ROOT, "%020d.tollgate", offset));
             // A snapshot that was written again may have a stale file beside it.
             SnapshotCopy snapshot = SnapshotCopy.of(Partition.snapshot(partition.guardedFolder, offset));
             boolean needsFile = snapshot.isSplit() && !Disk.isStale(file, snapshot);

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -165,7 +166,9 @@ public final class Disk {
 
     /** The agent adds a number to a file's name if it has to move the file aside. */
     private static Path usualName(Path file) {
-        return isPacked(file) ? file.resolveSibling("%020d.tollgate".formatted(Partition.offsetOf(file))) : file;
+        return isPacked(file)
+                ? file.resolveSibling(String.format(Locale.ROOT, "%020d.tollgate", Partition.offsetOf(file)))
+                : file;
     }
 
     boolean isSynced(Path file) {
@@ -365,7 +368,8 @@ public final class Disk {
     private void checkReplacement(Path file) throws IOException {
         ByteBuffer header = ByteBuffer.wrap(Files.readAllBytes(file));
         boolean isPacked = header.get(0) == 'T';
-        Path base = file.resolveSibling("%020d.tollgate".formatted(isPacked ? header.getLong(BASE_AT) : -1));
+        Path base = file.resolveSibling(
+                String.format(Locale.ROOT, "%020d.tollgate", isPacked ? header.getLong(BASE_AT) : -1));
         boolean isThatBase = Files.exists(base)
                 && Files.size(base) > BASE_AT
                 && ByteBuffer.wrap(Files.readAllBytes(base)).getInt(NUMBER_AT) == header.getInt(BASE_AT + Long.BYTES);

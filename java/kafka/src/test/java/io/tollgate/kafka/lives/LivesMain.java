@@ -3,6 +3,7 @@ package io.tollgate.kafka.lives;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * Runs the lives of neighbouring seeds. It prints each failure with its seed and its story, and
@@ -13,6 +14,10 @@ import java.util.List;
  */
 public final class LivesMain {
     private static final int MAX_FAILURES = Integer.getInteger("lives.failures", 3);
+
+    /** The lives take turns with these. Kafka writes the offsets in its file names in their digits. */
+    private static final List<Locale> LOCALES =
+            List.of(Locale.US, Locale.forLanguageTag("fa-IR"), Locale.forLanguageTag("ar-EG"));
 
     private LivesMain() {}
 
@@ -31,6 +36,7 @@ public final class LivesMain {
             failures += passes(twins, first + lives++) ? 0 : 1;
             twins.excuses.endLife();
         }
+        Locale.setDefault(Locale.Category.FORMAT, Locale.ROOT);
         twins.seen.forEach((what, times) -> System.out.println("saw " + what + ": " + times));
         for (Excuse excuse : Excuse.values()) {
             System.out.println(twins.excuses.describe(excuse));
@@ -44,6 +50,7 @@ public final class LivesMain {
     }
 
     private static boolean passes(Twins twins, long seed) throws Exception {
+        Locale.setDefault(Locale.Category.FORMAT, LOCALES.get(Math.floorMod(seed, LOCALES.size())));
         Life life = new Life(twins, seed);
         try {
             life.run();

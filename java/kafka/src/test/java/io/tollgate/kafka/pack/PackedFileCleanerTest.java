@@ -318,10 +318,12 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         assertNothingIsLost();
     }
 
-    @Test
-    void nothing_is_deleted_beside_a_snapshot_whose_name_has_an_unknown_form() throws Exception {
+    /** The second name is from a run with another locale. */
+    @ParameterizedTest
+    @ValueSource(strings = {"1k.snapshot", "۰۰۰۰۰۰۰۰۰۰۰۰۰۰۰۰۱۰۰۰.snapshot"})
+    void nothing_is_deleted_beside_a_snapshot_whose_name_has_an_unknown_form(String name) throws Exception {
         leaveOnlyOldestSnapshot();
-        Path renamed = Files.move(Listing.snapshot(directory, 1_000), directory.resolve("1k.snapshot"));
+        Path renamed = Files.move(Listing.snapshot(directory, 1_000), directory.resolve(name));
         assertThrows(IOException.class, this::clean);
 
         Files.move(renamed, Listing.snapshot(directory, 1_000));
