@@ -302,8 +302,7 @@ impl ConfigBuilder {
     /// With this promise, one time from the future freezes expiry and refill until your clock
     /// catches up. Without it, the engine expects that the clock can be wrong:
     ///
-    /// - A jump of over ten minutes may be a clock error, so a busy engine accepts it only after
-    ///   five seconds. Until then its time stands still.
+    /// - A jump ahead of up to a year counts as a pause, so keys expire and quotas refill.
     /// - If the clock is set back, or old events are replayed, expiry and refill stop for about
     ///   fifteen minutes.
     /// - A growing `time_jumps` in the totals shows that some call uses another clock or unit.

@@ -78,8 +78,6 @@ pub struct Totals {
     pub memory_bytes: u64,
     /// Calls that were ignored as more than a year ahead, and corrections of the clock that the
     /// engine has followed. If this grows, callers use different clocks or units.
-    ///
-    /// A leap of over ten minutes that the engine did not follow at once counts, too.
     pub time_jumps: u64,
 }
 

@@ -68,8 +68,7 @@ pub struct tollgate_totals {
     /// Bytes that the whole engine holds now, never more than max_memory_bytes.
     pub memory_bytes: u64,
     /// Calls that were ignored as more than a year ahead, and corrections of the clock that the
-    /// engine has followed. If this grows, callers use different clocks or units. A leap of over
-    /// ten minutes that the engine did not follow at once counts, too.
+    /// engine has followed. If this grows, callers use different clocks or units.
     pub time_jumps: u64,
 }
 

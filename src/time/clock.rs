@@ -10,7 +10,7 @@
 //! |---|---|
 //! | in time: within ten minutes | the clock is right, and only the thread or the event is late |
 //! | later than that | a late event, unless a run of such calls goes on for five minutes |
-//! | a leap: further ahead | a pause. But on a busy host a mistake, unless it lasts five seconds |
+//! | a leap: further ahead | a pause |
 //! | over a year ahead or late | a mistake, unless a run of such calls lasts 25 seconds or more |
 //! | back at the previous clock | the run consisted of old events, so that clock counts again |
 //!
@@ -18,24 +18,9 @@
 //! it. After a run that is long enough, the engine *follows* the new clock: it changes its *lead*,
 //! the difference between its own time and the host's. If the clock was set back, the engine also
 //! remembers the previous clock.
-//!
-//! A host is *busy* once it has called for five minutes without a pause of over two minutes. On
-//! such a host, one wrong time would expire the keys of all principals, and a call in time soon
-//! reveals the mistake. A host that calls seldom could never reveal it, so its leaps count at once.
-//!
-//! During the five seconds for which a leap is pending, calls get the old time. If the leap was a
-//! real pause, their keys afterwards seem as old as that pause. No later call is affected.
 
 use super::run::{Run, StepLimits, TOLERANCE_MS};
 
-/// How long a host must call without a long pause to count as busy, in milliseconds.
-const BUSY_AFTER_MS: u64 = 5 * 60_000;
-/// The longest pause between two calls after which a host still counts as busy, in milliseconds.
-const MAX_BUSY_PAUSE_MS: u64 = 2 * 60_000;
-/// How long a busy host's clock must stay ahead after a leap before the engine follows it, in
-/// milliseconds. This is a duration and not a number of calls, because one request can make many
-/// calls with the same wrong time.
-const LEAP_CONFIRMATION_MS: u64 = 5_000;
 /// A year in milliseconds. A call that is further ahead or behind is taken for a mistake, because
 /// no host pauses that long and no event is that late.
 const YEAR_MS: i128 = 366 * 24 * 3_600_000;
@@ -63,12 +48,7 @@ pub(super) struct ClockState {
     pub(super) previous_clock_ms: u64,
     /// The value of `lead_ms` before the host's clock was set back.
     pub(super) previous_lead_ms: u64,
-    /// The engine's time since which the host has been calling without a pause of over two minutes.
-    /// After five minutes of that, the host counts as busy.
-    pub(super) calling_since_ms: u64,
     pub(super) run: Run,
-    /// The host's time at the first call of a pending leap, or [`NEVER`] if no leap is pending.
-    pub(super) leap_ms: u64,
     /// The number of clock jumps that the current call has noticed. The caller adds them to the
     /// engine's statistics.
     pub(super) new_jumps: u64,
@@ -132,17 +112,6 @@ impl ClockState {
     fn after_leap(self, now_ms: u64, ahead_ms: u64) -> Self {
         let by_previous_clock_ms =
             self.passed_by_previous_clock_ms(now_ms).filter(|&passed_ms| passed_ms < ahead_ms);
-        let is_busy = self.latest_ms.saturating_sub(self.calling_since_ms) >= BUSY_AFTER_MS;
-        if is_busy && by_previous_clock_ms.unwrap_or(ahead_ms) > TOLERANCE_MS {
-            // A leap begins here if none is pending. It also begins again if its first call was far
-            // ahead of this one. Otherwise the leap would stay pending until that later time.
-            if now_ms.saturating_add(LEAP_CONFIRMATION_MS) < self.leap_ms {
-                return Self { leap_ms: now_ms.min(MAX_START_MS), ..self.with_jump() };
-            }
-            if now_ms < self.leap_ms.saturating_add(LEAP_CONFIRMATION_MS) {
-                return self;
-            }
-        }
         match by_previous_clock_ms {
             // Keep `previous_clock_ms`: a racing call that has read the old lead needs it, too.
             Some(passed_ms) => self.following(now_ms, passed_ms),
@@ -168,10 +137,7 @@ impl ClockState {
     }
 
     fn moved_by(self, passed_ms: u64) -> Self {
-        let latest_ms = self.latest_ms + passed_ms;
-        let pause_ended_ms = if passed_ms > MAX_BUSY_PAUSE_MS { latest_ms } else { 0 };
-        let calling_since_ms = self.calling_since_ms.max(pause_ended_ms);
-        Self { latest_ms, calling_since_ms, run: Run::NONE, leap_ms: NEVER, ..self }
+        Self { latest_ms: self.latest_ms + passed_ms, run: Run::NONE, ..self }
     }
 
     fn with_jump(self) -> Self {

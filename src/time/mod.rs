@@ -14,8 +14,7 @@
 //! - A call is *in time* if its time plus the lead is within ten minutes of the latest time.
 //! - A *leap* is a call that is further ahead than that, by up to a year. A *run* is a series of
 //!   calls that are too late, or over a year ahead, with no call in time between them.
-//! - A *clock jump* is a leap or a run. It is *pending* until the engine follows it or a call in
-//!   time disproves it.
+//! - A run is *pending* until the engine follows its clock, or a call in time ends it.
 //!
 //! # Orderings
 //! The lead changes by a compare-and-swap with release, which publishes the previous clock to
@@ -40,9 +39,7 @@ pub(crate) struct EngineTime {
     lead_ms: AtomicU64,
     previous_clock_ms: AtomicU64,
     previous_lead_ms: AtomicU64,
-    calling_since_ms: AtomicU64,
     run: AtomicU64,
-    leap_ms: AtomicU64,
     is_monotonic: bool,
     jumps: AtomicU64,
 }
@@ -54,9 +51,7 @@ impl EngineTime {
             lead_ms: AtomicU64::new(0),
             previous_clock_ms: AtomicU64::new(NEVER),
             previous_lead_ms: AtomicU64::new(0),
-            calling_since_ms: AtomicU64::new(0),
             run: AtomicU64::new(Run::NONE.pack()),
-            leap_ms: AtomicU64::new(NEVER),
             is_monotonic,
             jumps: AtomicU64::new(0),
         }
@@ -67,7 +62,6 @@ impl EngineTime {
     pub(crate) fn resume(&self, taken_ms: u64, lead_ms: u64, now_ms: u64) {
         let taken_ms = taken_ms.min(MAX_START_MS);
         self.latest_ms.store(taken_ms, Relaxed);
-        self.calling_since_ms.store(taken_ms, Relaxed);
         self.lead_ms.store(lead_ms, Relaxed);
         if self.is_monotonic && self.read().ahead_ms(now_ms, lead_ms) < 0 {
             // A monotonic clock is behind the snapshot only if its machine has restarted. Go on
@@ -107,15 +101,13 @@ impl EngineTime {
     }
 
     /// Returns the latest time if a call at `now_ms` would change nothing: the call is in time, it
-    /// is not ahead of the latest time, and no clock jump is pending. Otherwise returns `None`.
+    /// is not ahead of the latest time, and no run is pending. Otherwise returns `None`.
     #[inline]
     fn unchanged_by(&self, now_ms: u64) -> Option<u64> {
         let latest_ms = self.latest_ms();
         // A time that is ahead wraps around to far more than the bound.
         let late_by_ms = latest_ms.wrapping_sub(now_ms.wrapping_add(self.lead_ms.load(Relaxed)));
-        let has_no_pending_jump =
-            || self.run.load(Relaxed) == Run::NONE.pack() && self.leap_ms.load(Relaxed) == NEVER;
-        (late_by_ms <= TOLERANCE_MS && has_no_pending_jump()).then_some(latest_ms)
+        (late_by_ms <= TOLERANCE_MS && self.run.load(Relaxed) == Run::NONE.pack()).then_some(latest_ms)
     }
 
     #[cold]
@@ -135,11 +127,7 @@ impl EngineTime {
             // Another thread has changed the lead, so treat this call as a late one.
             return before.latest_ms;
         }
-        update_pending_jump(&self.run, before.run.pack(), after.run.pack(), Run::NONE.pack());
-        update_pending_jump(&self.leap_ms, before.leap_ms, after.leap_ms, NEVER);
-        if after.calling_since_ms > before.calling_since_ms {
-            self.calling_since_ms.fetch_max(after.calling_since_ms, Relaxed);
-        }
+        self.update_run(before.run, after.run);
         if after.new_jumps > 0 {
             self.jumps.fetch_add(after.new_jumps, Relaxed);
         }
@@ -147,6 +135,20 @@ impl EngineTime {
             return before.latest_ms;
         }
         self.latest_ms.fetch_max(after.latest_ms, Relaxed).max(after.latest_ms)
+    }
+
+    /// Changes the pending run from `before` to `after`. Its end is always stored. Any other change
+    /// is stored only if the run is still `before`, so that a slow thread cannot bring back a run
+    /// that has ended.
+    fn update_run(&self, before: Run, after: Run) {
+        if after == before {
+            return;
+        }
+        if after == Run::NONE {
+            self.run.store(after.pack(), Relaxed);
+        } else {
+            let _ = self.run.compare_exchange(before.pack(), after.pack(), Relaxed, Relaxed);
+        }
     }
 
     fn read(&self) -> ClockState {
@@ -157,9 +159,7 @@ impl EngineTime {
             lead_ms: self.lead_ms.load(Acquire),
             previous_clock_ms: self.previous_clock_ms.load(Relaxed),
             previous_lead_ms: self.previous_lead_ms.load(Relaxed),
-            calling_since_ms: self.calling_since_ms.load(Relaxed),
             run: Run::unpack(self.run.load(Relaxed)),
-            leap_ms: self.leap_ms.load(Relaxed),
             new_jumps: 0,
         }
     }
@@ -169,27 +169,10 @@ impl EngineTime {
         self.latest_ms.load(Relaxed)
     }
 
-    /// Returns how often the host's clock has seemed wrong. Three things count: a call that was
-    /// ignored because it was over a year ahead, a leap that was not followed at once, and a change
-    /// of the lead.
+    /// Returns how often the host's clock has seemed wrong. Two things count: a call that was
+    /// ignored because it was over a year ahead, and a change of the lead.
     pub(crate) fn jumps(&self) -> u64 {
         self.jumps.load(Relaxed)
-    }
-}
-
-/// Changes `word`, which holds the state of a pending clock jump (a run or a leap), from `before`
-/// to `after`. The value `none` means that no jump is pending.
-///
-/// A change to `none` is always stored. Any other change is stored only if the word still holds
-/// `before`, so that a slow thread cannot bring back a jump that has ended.
-fn update_pending_jump(word: &AtomicU64, before: u64, after: u64, none: u64) {
-    if after == before {
-        return;
-    }
-    if after == none {
-        word.store(none, Relaxed);
-    } else {
-        let _ = word.compare_exchange(before, after, Relaxed, Relaxed);
     }
 }
 

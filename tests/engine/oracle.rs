@@ -310,10 +310,6 @@ impl Run {
 
     /// Time goes forward only.
     fn advance(&mut self) {
-        // A busy host's leap only counts once it has lasted five seconds.
-        if self.given_ms > self.now + LATE_BOUND_MS {
-            self.engine.clear_quota("nobody", self.given_ms - 5_000);
-        }
         self.now = self.now.max(self.given_ms);
     }
 

@@ -129,56 +129,8 @@ fn a_clock_set_back_stops_neither_expiry_nor_refill() {
         }
         assert!(!engine.contains(alice, 0, TODAY + 6 * HOUR));
         assert_eq!(engine.totals(TODAY).time_jumps, 1);
-        // An idle time counts again. This host was busy, so that takes five seconds.
-        engine.sweep(TODAY + 8 * HOUR - 5_000);
+        // An idle time counts again.
         assert_eq!(admitted(&engine, alice, 200..400, TODAY + 8 * HOUR), 100);
-    }
-}
-
-/// Alice has 100 keys in use and no token left. She has called each minute until `TODAY`.
-fn busy_host() -> (Engine, PrincipalId) {
-    let engine = engine(builder().default_quota(quota(1.0, 1.0)));
-    let alice = engine.intern("alice", TODAY - 5 * MINUTE);
-    assert_eq!(admitted(&engine, alice, 0..2, TODAY - 5 * MINUTE), 1);
-    (0..5).rev().for_each(|ago| remember(&engine, alice, 0..100, TODAY - ago * MINUTE));
-    (engine, alice)
-}
-
-#[test]
-fn times_in_the_future_expire_nothing_on_a_busy_host() {
-    for ahead in [LATE_BOUND + 1, 61 * MINUTE, 300 * 24 * HOUR] {
-        let (engine, alice) = busy_host();
-        for minute in 0..20 {
-            let now = TODAY + minute * MINUTE;
-            let wrong = now + ahead + MINUTE;
-            let _ = engine.track(engine.intern("bob", wrong), 1, wrong);
-            assert_eq!(engine.track(alice, 0, wrong + 4_999), Decision::Known);
-            assert_eq!(engine.sweep(wrong).principals, 0);
-            let config = engine.config().clone();
-            let (restored, _) = Engine::restore(config, &engine.snapshot(wrong), now).unwrap();
-            assert!(restored.contains(restored.intern("alice", now), 1, now));
-
-            assert!((0..100).all(|key| engine.track(alice, key, now) == Decision::Known), "{ahead}");
-            assert_eq!(admitted(&engine, alice, 200..210, now), 0);
-            assert_eq!(engine.totals(now).time_jumps, minute + 1);
-        }
-    }
-}
-
-#[test]
-fn a_busy_host_that_was_silent_goes_on_after_five_seconds() {
-    let morning = TODAY + 8 * HOUR;
-    // Wrong times of both kinds come among the right ones.
-    for stray in [morning, morning + 24 * HOUR, TODAY - HOUR] {
-        let (engine, alice) = busy_host();
-        engine.sweep(stray);
-        engine.sweep(morning);
-        engine.sweep(stray.min(morning));
-        assert_eq!(admitted(&engine, alice, 200..201, morning + 4_999), 0);
-        assert_eq!(admitted(&engine, alice, 200..201, morning + 5_000), 1);
-        assert!(!engine.contains(alice, 0, morning + 5_000));
-        // It is no longer busy, so the next silence counts at once.
-        assert_eq!(admitted(&engine, alice, 300..301, morning + 8 * HOUR), 1);
     }
 }
 
@@ -191,31 +143,28 @@ fn busy_host_under_a_key_limit() -> (Engine, PrincipalId) {
 }
 
 #[test]
-fn all_calls_agree_on_the_time_while_a_leap_is_in_doubt() {
+fn all_calls_take_a_leap_for_a_pause_at_once() {
     let (engine, alice) = busy_host_under_a_key_limit();
     engine.set_key_limit("alice", Some(900), TODAY).unwrap();
-    for later in [0, 1, 4_999, 5_000] {
-        let now = TODAY + 6 * HOUR + later;
-        let is_believed = later == 5_000;
-        // The readers come first, so they must foresee what `track` will do.
-        assert_eq!(engine.wait_ms(alice, 0, now) == Some(0), is_believed);
-        assert_eq!(engine.refusal(alice, None, 5_000, now).is_none(), is_believed);
-        assert_eq!(engine.contains(alice, 0, now), !is_believed);
-        assert_eq!(engine.stats(alice, now).unwrap().live_pids, if is_believed { 0 } else { 900 });
-        assert_eq!(admitted(&engine, alice, 5_000..5_001, now) == 1, is_believed);
-    }
+    let now = TODAY + 6 * HOUR;
+    // The readers come first, so they must foresee what `track` will do.
+    assert_eq!(engine.wait_ms(alice, 0, now), Some(0));
+    assert_eq!(engine.refusal(alice, None, 5_000, now), None);
+    assert!(!engine.contains(alice, 0, now));
+    assert_eq!(engine.stats(alice, now).unwrap().live_pids, 0);
+    assert_eq!(admitted(&engine, alice, 5_000..6_000, now), 900);
+    assert_eq!(engine.totals(now).time_jumps, 0);
 }
 
 #[test]
-fn a_pause_bends_the_window_only_for_the_calls_of_five_seconds() {
+fn keys_from_before_and_just_after_a_pause_stay_for_their_window() {
     for silence in [11 * MINUTE, 34 * MINUTE, 14 * HOUR] {
         let (engine, alice) = busy_host_under_a_key_limit();
         let back = TODAY + silence;
         assert_eq!(admitted(&engine, alice, 5_000..5_001, back), 1);
-        assert_eq!(admitted(&engine, alice, 5_001..5_002, back + 5_000), 1);
-        for now in (back + 5_000..back + 2 * HOUR).step_by(5_000) {
+        for now in (back..back + 2 * HOUR).step_by(5_000) {
             let _ = engine.touch(alice, 0, now);
-            for (key, used) in [(1, TODAY), (5_000, TODAY), (5_001, back + 5_000)] {
+            for (key, used) in [(1, TODAY), (5_000, back)] {
                 let is_right = if engine.contains(alice, key, now) {
                     now - used < HOUR
                 } else {
@@ -228,16 +177,16 @@ fn a_pause_bends_the_window_only_for_the_calls_of_five_seconds() {
 }
 
 #[test]
-fn a_host_that_works_in_runs_gets_its_limit_and_keeps_its_guard_in_each() {
-    let (engine, alice) = busy_host_under_a_key_limit();
-    for run in 1..=4 {
-        let start = TODAY + 6 * run * HOUR;
-        for minute in 0..10 {
-            let first = 10_000 * run + 90 * minute;
-            assert_eq!(admitted(&engine, alice, first..first + 90, start + minute * MINUTE), 90);
-        }
-        engine.sweep(start + 24 * HOUR);
-        assert_eq!(engine.track(alice, 10_000 * run + 90, start + 10 * MINUTE), Decision::Known);
+fn one_time_in_the_future_stops_neither_expiry_nor_refill() {
+    for ahead in [LATE_BOUND + 1, 61 * MINUTE, 300 * 24 * HOUR] {
+        let engine = engine(builder().default_quota(quota(100.0, 1.0)));
+        let alice = engine.intern("alice", TODAY);
+        assert_eq!(admitted(&engine, alice, 0..200, TODAY + ahead), 100);
+        let admit =
+            |second: u64| admitted(&engine, alice, 1000 + second..1001 + second, TODAY + second * 1000);
+        let count: u64 = (0..2 * 3600).map(admit).sum();
+        assert!((180..=200).contains(&count), "{count} in two hours, after {ahead} ms");
+        assert!(!engine.contains(alice, 0, TODAY + 2 * HOUR));
     }
 }
 

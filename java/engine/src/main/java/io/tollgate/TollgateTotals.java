@@ -12,8 +12,7 @@ package io.tollgate;
  *     Their keys count as new again.
  * @param memoryBytes Bytes that the whole engine holds now, never more than {@code maxMemoryBytes}.
  * @param timeJumps Calls that were ignored as more than a year ahead, and corrections of the clock
- *     that the engine has followed. If this grows, callers use different clocks or units. A leap of
- *     over ten minutes that the engine did not follow at once counts, too.
+ *     that the engine has followed. If this grows, callers use different clocks or units.
  */
 public record TollgateTotals(
         TollgateStats stats,
