@@ -16,9 +16,10 @@
 
 use super::source::whole_ms;
 use super::ticks::{Counter, Ticks};
+use super::uptime::Uptime;
 use crate::sync::{OnceLock, ProcessFlag};
 use std::cell::Cell;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 const NS_PER_MS: u32 = 1_000_000;
 /// The maximum duration of one tick, in nanoseconds. Two nanoseconds are a counter of 500 MHz. The
@@ -79,7 +80,7 @@ thread_local! {
 #[derive(Clone, Copy)]
 pub(crate) struct CachedClock {
     counter: Counter,
-    start: Instant,
+    start: Uptime,
 }
 
 impl CachedClock {
@@ -92,7 +93,7 @@ impl CachedClock {
         static CLOCK: OnceLock<Option<CachedClock>> = OnceLock::new();
         static HAS_CREATOR: ProcessFlag = ProcessFlag::new();
         if CLOCK.get().is_none() {
-            let clock = Counter::detect().map(|counter| Self { counter, start: Instant::now() });
+            let clock = Counter::detect().map(|counter| Self { counter, start: Uptime::now() });
             if HAS_CREATOR.is_first_to_set() {
                 CLOCK.get_or_init(|| clock);
             }

@@ -26,6 +26,7 @@ mod clock;
 mod run;
 pub(crate) mod source;
 mod ticks;
+mod uptime;
 
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};

@@ -2,9 +2,10 @@
 //! user has supplied in its place.
 
 use super::cached::CachedClock;
+use super::uptime::Uptime;
 use crate::sync::Arc;
 use std::fmt;
-use std::time::{Duration, Instant, UNIX_EPOCH};
+use std::time::{Duration, UNIX_EPOCH};
 
 #[derive(Clone)]
 pub(crate) enum Clock {
@@ -12,7 +13,7 @@ pub(crate) enum Clock {
     /// in a snapshot can be compared with the clock of another process, which tells a restore how
     /// much time has passed since the save.
     System {
-        start: Instant,
+        start: Uptime,
         start_utc_ms: u64,
     },
     /// The same time as `System`, but faster to read, because each thread caches its last reading.
@@ -34,7 +35,7 @@ impl Clock {
     pub(crate) fn starting_at(start_utc_ms: u64) -> Self {
         match CachedClock::get() {
             Some(clock) => Self::Cached { clock, offset_ms: start_utc_ms.wrapping_sub(clock.now_ms()) },
-            None => Self::System { start: Instant::now(), start_utc_ms },
+            None => Self::System { start: Uptime::now(), start_utc_ms },
         }
     }
 
@@ -49,7 +50,7 @@ impl Clock {
 
     /// Returns how many milliseconds this clock is ahead of the system's UTC time, or 0 for a
     /// user's clock. This clock starts at UTC, but is monotonic. So the two drift apart if the
-    /// machine is suspended, or if its date is set.
+    /// machine's date is set.
     pub(crate) fn drift_ms(&self) -> i64 {
         match self {
             Self::System { .. } | Self::Cached { .. } => self.now_ms().wrapping_sub(utc_ms()) as i64,
