@@ -20,6 +20,7 @@
 use crate::error::{above_zero, ConfigError};
 use crate::quota::Charge;
 use crate::sync::{AtomicU64, Ordering::Relaxed};
+use crate::time::steady::SteadyTime;
 
 /// The maximum number of tokens in one charge: 2^53, up to which a double holds all whole numbers
 /// exactly. A larger amount is cut to this.
@@ -34,7 +35,8 @@ const MAX_AMOUNT: f64 = (1_u64 << 53) as f64;
 ///
 /// Times are milliseconds from any origin. A time before the bucket's creation counts as the time
 /// of creation. A caller whose time is behind finds fewer tokens, because by its clock the latest
-/// tokens have not arrived yet.
+/// tokens have not arrived yet. If the clock is set back, the bucket refills again within two
+/// minutes.
 ///
 /// # Differences from Kafka
 /// Tokens and waits are those of Kafka's class `TokenBucket`, except in these cases.
@@ -46,6 +48,7 @@ const MAX_AMOUNT: f64 = (1_u64 << 53) as f64;
 ///   and a refusal names at least 1 ms.
 /// - If a full bucket is read and then the clock goes back, Kafka loses tokens until the clock has
 ///   caught up. Here a reading changes nothing.
+/// - If the clock goes back by over a minute, Kafka's bucket is in debt for that long.
 ///
 /// Kafka's buckets hold at least the tokens of a second. This one may be far smaller, and gain more
 /// tokens in one millisecond than its capacity. So that it still reaches its rate, a bucket that
@@ -69,6 +72,7 @@ pub struct TokenBucket {
     per_ms: f64,
     capacity: f64,
     first_ms: u64,
+    time: SteadyTime,
     used: AtomicU64,
 }
 
@@ -82,14 +86,21 @@ impl TokenBucket {
         above_zero("rate", per_second, "tokens per second")?;
         above_zero("capacity", capacity, "tokens")?;
         let used = AtomicU64::new(0.0_f64.to_bits());
-        Ok(Self { per_second, per_ms: per_second / 999.0, capacity, first_ms: now_ms, used })
+        Ok(Self {
+            per_second,
+            per_ms: per_second / 999.0,
+            capacity,
+            first_ms: now_ms,
+            time: SteadyTime::starting_at(now_ms),
+            used,
+        })
     }
 
     /// Returns the number of tokens that have arrived since the bucket's creation, including those
     /// that did not fit.
-    fn arrived(&self, now_ms: u64) -> f64 {
+    fn arrived(&self, time_ms: u64) -> f64 {
         // A signed integer converts to a double in one instruction.
-        let elapsed = now_ms.saturating_sub(self.first_ms).min(i64::MAX as u64) as i64;
+        let elapsed = time_ms.saturating_sub(self.first_ms).min(i64::MAX as u64) as i64;
         // Keep the result finite, or the bucket would be in debt for ever at any earlier time.
         (elapsed as f64 / 1000.0 * self.per_second).min(f64::MAX)
     }
@@ -101,9 +112,9 @@ impl TokenBucket {
     /// Takes `amount` tokens if `may` returns true for the current level. Returns the level
     /// afterwards, and whether the tokens were taken.
     #[inline]
-    fn take_if(&self, amount: f64, now_ms: u64, may: impl Fn(f64) -> bool) -> (f64, bool) {
+    fn take_if(&self, amount: f64, time_ms: u64, may: impl Fn(f64) -> bool) -> (f64, bool) {
         let amount = if amount.is_nan() { 0.0 } else { amount.clamp(-MAX_AMOUNT, MAX_AMOUNT) };
-        let arrived = self.arrived(now_ms);
+        let arrived = self.arrived(time_ms);
         // If `used` is above this limit, the level was below zero a millisecond ago. The limit may
         // be negative. As signed bits it is then below those of any `used`, as it should be.
         let owing_bits = (self.capacity + (arrived - self.per_ms)).to_bits() as i64;
@@ -148,14 +159,14 @@ impl TokenBucket {
     /// debt is paid off, or 0 if there is no debt.
     #[inline]
     pub fn charge(&self, amount: f64, now_ms: u64) -> u64 {
-        self.debt_ms(self.take_if(amount, now_ms, |_| true).0)
+        self.debt_ms(self.take_if(amount, self.time.advance(now_ms), |_| true).0)
     }
 
     /// Takes `amount` tokens, even if that puts the bucket into debt. But if the bucket is in debt
     /// already, this takes nothing, and returns how long to wait until the debt is paid off.
     #[inline]
     pub fn charge_strict(&self, amount: f64, now_ms: u64) -> Charge {
-        match self.take_if(amount, now_ms, |level| level >= 0.0) {
+        match self.take_if(amount, self.time.advance(now_ms), |level| level >= 0.0) {
             (_, true) => Charge::Taken,
             (level, false) => Charge::Refused { wait_ms: self.debt_ms(level).max(1) },
         }
@@ -165,7 +176,7 @@ impl TokenBucket {
     /// the bucket is in debt.
     #[must_use]
     pub fn tokens(&self, now_ms: u64) -> f64 {
-        self.level(f64::from_bits(self.used.load(Relaxed)), self.arrived(now_ms))
+        self.level(f64::from_bits(self.used.load(Relaxed)), self.arrived(self.time.at(now_ms)))
     }
 }
 

@@ -46,6 +46,7 @@ use crate::sync::{
     AtomicU64,
     Ordering::{AcqRel, Acquire, Relaxed, Release},
 };
+use crate::time::steady::SteadyTime;
 
 const SLOT_BITS: u32 = 10;
 const TURN_BITS: u32 = 10;
@@ -81,7 +82,8 @@ pub enum Policy {
 /// [`Policy`] says when a sample starts and how long it counts.
 ///
 /// Any number of threads may use it. Times are milliseconds from any origin. Amounts are whole
-/// numbers, such as events or bytes. A sample's count stops at 2^40 - 1.
+/// numbers, such as events or bytes. A sample's count stops at 2^40 - 1. If the clock is set back,
+/// samples follow each other again within two minutes.
 ///
 /// # Differences from Kafka
 /// With [`Policy::Overlap`], the rate, the window and the throttle time are those of Kafka's class
@@ -113,6 +115,7 @@ pub struct WindowedRate {
     policy: Policy,
     samples: u64,
     sample_ms: u64,
+    time: SteadyTime,
     current: AtomicU64,
     slots: Box<[SampleSlot]>,
 }
@@ -185,6 +188,7 @@ impl WindowedRate {
             policy,
             samples: samples.into(),
             sample_ms,
+            time: SteadyTime::starting_at(0),
             current: AtomicU64::new(NO_SAMPLE),
             slots: (0..=samples).map(slot).collect(),
         })
@@ -193,6 +197,7 @@ impl WindowedRate {
     /// Counts `amount` events at the time `now_ms`. Lock-free.
     #[inline]
     pub fn record(&self, amount: u64, now_ms: u64) {
+        let now_ms = self.time.advance(now_ms);
         let current = self.current.load(Relaxed);
         // If time went back, this wraps to more than any `sample_ms`.
         if now_ms.wrapping_sub(start_of(current)) < self.sample_ms {
@@ -283,7 +288,7 @@ impl WindowedRate {
     fn read(&self, now_ms: u64) -> Reading {
         let current = self.current.load(Relaxed);
         let newest = if current == NO_SAMPLE { 0 } else { start_of(current) };
-        let now = now_ms.min(MAX_MS).max(newest);
+        let now = self.time.at(now_ms).min(MAX_MS).max(newest);
         let span = self.samples * self.sample_ms;
         let samples = self.slots.iter().filter_map(Self::sample);
         if self.policy == Policy::Sliding {

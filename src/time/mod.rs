@@ -25,6 +25,7 @@ mod cached;
 mod clock;
 mod run;
 pub(crate) mod source;
+pub(crate) mod steady;
 mod ticks;
 mod uptime;
 

@@ -2,6 +2,7 @@
 //! racing threads.
 
 mod cases;
+mod clock;
 pub mod model;
 mod properties;
 mod racing;
