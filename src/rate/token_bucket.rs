@@ -46,6 +46,8 @@ const MAX_AMOUNT: f64 = (1_u64 << 53) as f64;
 ///   starts full at its creation.
 /// - Kafka's rounding errors add up, so it can refuse with a wait of 0 ms. Here they do not add up,
 ///   and a refusal names at least 1 ms.
+/// - Kafka rounds the wait of a strict charge, so a retry after it can be refused again. Here it is
+///   rounded up.
 /// - If a full bucket is read and then the clock goes back, Kafka loses tokens until the clock has
 ///   caught up. Here a reading changes nothing.
 /// - If the clock goes back by over a minute, Kafka's bucket is in debt for that long.
@@ -166,17 +168,26 @@ impl TokenBucket {
     /// already, this takes nothing, and returns how long to wait until the debt is paid off.
     #[inline]
     pub fn charge_strict(&self, amount: f64, now_ms: u64) -> Charge {
-        match self.take_if(amount, self.time.advance(now_ms), |level| level >= 0.0) {
-            (_, true) => Charge::Taken,
-            (level, false) => Charge::Refused { wait_ms: self.debt_ms(level).max(1) },
+        let time_ms = self.time.advance(now_ms);
+        let (level, is_taken) = self.take_if(amount, time_ms, |level| level >= 0.0);
+        if is_taken {
+            return Charge::Taken;
         }
+        // The rounded wait may end just before the debt does.
+        let wait_ms = self.debt_ms(level);
+        let is_too_short = self.tokens_at(time_ms.saturating_add(wait_ms)) < 0.0;
+        Charge::Refused { wait_ms: wait_ms.saturating_add(is_too_short.into()).max(1) }
     }
 
     /// Returns the number of tokens at `now_ms`. It is at most the capacity, and below zero while
     /// the bucket is in debt.
     #[must_use]
     pub fn tokens(&self, now_ms: u64) -> f64 {
-        self.level(f64::from_bits(self.used.load(Relaxed)), self.arrived(self.time.at(now_ms)))
+        self.tokens_at(self.time.at(now_ms))
+    }
+
+    fn tokens_at(&self, time_ms: u64) -> f64 {
+        self.level(f64::from_bits(self.used.load(Relaxed)), self.arrived(time_ms))
     }
 }
 
@@ -193,6 +204,23 @@ mod tests {
         assert_eq!(bucket.tokens(60_000), 70.0);
         assert_eq!(bucket.charge(-50.0, 60_000), 0);
         assert_eq!(bucket.tokens(60_000), 100.0);
+    }
+
+    #[test]
+    fn a_strict_charge_passes_after_its_wait_and_not_before() {
+        for per_second in [0.3, 3.0, 7.0, 333.0] {
+            let bucket = TokenBucket::full(per_second, 1.0, 0).unwrap();
+            let mut now_ms = 0;
+            assert_eq!(bucket.charge_strict(2.0, now_ms), Charge::Taken);
+            for round in 0..1_000 {
+                let Charge::Refused { wait_ms } = bucket.charge_strict(1.0, now_ms) else {
+                    panic!("{round}")
+                };
+                now_ms += wait_ms;
+                assert!(bucket.tokens(now_ms - 1) < 0.0, "{per_second}, {round}");
+                assert_eq!(bucket.charge_strict(1.0, now_ms), Charge::Taken, "{per_second}, {round}");
+            }
+        }
     }
 
     #[test]

@@ -50,7 +50,8 @@ impl Plain {
         self.refill(at);
         let mut wait = 0;
         if self.level < 0 {
-            wait = debt_ms(self.level, self.per_second).max(1);
+            // Rounded up, so that a retry passes.
+            wait = (self.per_second - 1 - self.level) / self.per_second;
         } else {
             self.level = (self.level - amount).min(self.capacity);
         }
@@ -76,9 +77,13 @@ fn random_bucket(name: &str, per_second: i64, capacity: i64, random: &mut Random
             2 => random.below(capacity as u64 * 2000) as i64,
             _ => random.below(capacity as u64 * 300) as i64,
         };
-        match random.below(2) {
-            0 => bucket.permissive(at, amount),
-            _ => bucket.strict(at, amount),
+        bucket.refill(at);
+        // If a debt ends at a whole millisecond, the last bit of a double decides the strict wait.
+        let is_tie = bucket.level < 0 && bucket.level % per_second == 0;
+        if random.below(2) == 0 || is_tie {
+            bucket.permissive(at, amount);
+        } else {
+            bucket.strict(at, amount);
         }
     }
     bucket.case

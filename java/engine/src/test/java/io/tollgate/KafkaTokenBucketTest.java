@@ -156,9 +156,10 @@ class KafkaTokenBucketTest {
                 if (waitMs < 0) {
                     assertEquals(0, oursMs, where);
                 } else {
-                    // For less than half a millisecond Kafka refuses with 0. Ours says 1, because 0
-                    // means "taken".
-                    pair.assertWaits(Math.max(waitMs, 1), oursMs, now, where);
+                    // Kafka rounds the wait. Ours is a millisecond longer if the debt would outlast that.
+                    assertTrue(oursMs == waitMs || oursMs == waitMs + 1, where);
+                    assertTrue(pair.ours.tokens(now + oursMs) >= 0, where);
+                    assertTrue(pair.ours.tokens(now + oursMs - 1) < 0, where);
                     refused++;
                 }
                 pair.assertEqualAt(now, where);
