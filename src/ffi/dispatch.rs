@@ -87,7 +87,8 @@ pub unsafe extern "C" fn tollgate_dispatch_estimator_is_precise(
 /// Returns how many entries to read for `permits` messages, or 0 for NULL.
 ///
 /// Without permits that is 0. Otherwise it is from 1 to `read_batch_size`, where 0 counts as 1.
-/// While the average is unknown or `precise` is false, each entry counts as one message.
+/// If `precise` is false, each entry counts as one message. Otherwise one entry is read while the
+/// average is unknown.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_dispatch_estimator_entries_to_read(
     estimator: *const tollgate_dispatch_estimator,

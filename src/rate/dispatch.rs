@@ -10,8 +10,8 @@
 //!   sets it. A push without messages or entries changes nothing.
 //! - The number of entries to read is `ceil(permits / max(average, 1))`, but at most the read batch
 //!   size. It is 0 without permits, and otherwise at least 1.
-//! - The average is used only if `precise` is on. If `precise` is off, and while the average is
-//!   unknown, each entry counts as one message.
+//! - The average is used only if `precise` is on. While it is unknown, one entry is read then. If
+//!   `precise` is off, each entry counts as one message.
 //!
 //! One atomic word holds the bits of the average, or NaN while the average is unknown. The word
 //! only changes by compare-and-swap, so no push is lost. No other memory depends on it, so all
@@ -38,6 +38,7 @@ const ROUNDING_TOLERANCE: f64 = 1e-9;
 /// The class `Consumer` of Pulsar 4.0.4 has the same formula, and its average is also unknown at
 /// first. It differs in these cases:
 ///
+/// - While the average is unknown, Pulsar reads an entry for each permit. This estimator reads one.
 /// - Pulsar rounds the average to a whole number before it divides. At 1.4 messages in an entry it
 ///   reads 10 entries for 10 permits, and this estimator reads 8.
 /// - A push of messages without an entry makes Pulsar's average infinite. Here it changes nothing.
@@ -50,9 +51,9 @@ const ROUNDING_TOLERANCE: f64 = 1e-9;
 /// use tollgate::rate::DispatchEstimator;
 ///
 /// let estimator = DispatchEstimator::new(true);
-/// assert_eq!(estimator.entries_to_read(1000, 500), 500);
-/// estimator.record_push(1000, 1);
-/// assert_eq!(estimator.entries_to_read(1000, 500), 1);
+/// assert_eq!(estimator.entries_to_read(1000, 500), 1); // nothing is known yet
+/// estimator.record_push(100, 1);
+/// assert_eq!(estimator.entries_to_read(1000, 500), 10);
 /// ```
 #[derive(Debug)]
 pub struct DispatchEstimator {
@@ -69,8 +70,8 @@ impl DispatchEstimator {
         Self { average: AtomicU64::new(f64::NAN.to_bits()), precise }
     }
 
-    /// Creates an estimator whose average starts at `messages_per_entry`, so that it does not read
-    /// too much before the first push. Pulsar's pull request 6719 started from 1000.
+    /// Creates an estimator whose average starts at `messages_per_entry`, so that its first read
+    /// can have more than one entry. Pulsar's pull request 6719 started from 1000.
     ///
     /// If the sizes of entries differ much, start from the largest. A start value that is too high
     /// only makes the first reads too small.
@@ -151,7 +152,12 @@ impl DispatchEstimator {
         if permits <= 0 {
             return 0;
         }
-        let each = self.average().filter(|_| self.precise).map_or(1.0, |average| average.max(1.0));
+        let each = match self.average() {
+            _ if !self.precise => 1.0,
+            Some(average) => average.max(1.0),
+            // An entry may hold any number of messages.
+            None => return 1,
+        };
         // Float to integer conversion saturates.
         let entries = (permits as f64 / each - ROUNDING_TOLERANCE).ceil() as u32;
         entries.clamp(1, read_batch_size.max(1))
@@ -161,6 +167,11 @@ impl DispatchEstimator {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_precise_estimator_reads_one_entry_before_its_first_push() {
+        assert_eq!(DispatchEstimator::new(true).entries_to_read(1_000, 500), 1);
+    }
 
     #[test]
     fn a_push_counts_a_tenth() {
@@ -202,8 +213,7 @@ mod tests {
 
     #[test]
     fn off_as_many_entries_as_permits_however_many() {
-        for precise in [true, false] {
-            let estimator = DispatchEstimator::new(precise);
+        for estimator in [DispatchEstimator::starting_at(true, 1.0).unwrap(), DispatchEstimator::new(false)] {
             for permits in [1, 999_999_999, 1_000_000_001, 2_147_483_647, 4_294_967_294] {
                 assert_eq!(i64::from(estimator.entries_to_read(permits, u32::MAX)), permits);
             }

@@ -20,6 +20,7 @@ impl Run {
     fn entries_to_read(&self, permits: i64, batch: u64) -> u64 {
         let each = match self.average {
             Some(average) if self.precise => average.max(1.0),
+            None if self.precise => f64::INFINITY,
             _ => 1.0,
         };
         let mut entries = 1;

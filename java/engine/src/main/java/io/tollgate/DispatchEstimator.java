@@ -13,9 +13,9 @@ import java.lang.ref.Reference;
  *
  * <pre>{@code
  * DispatchEstimator estimator = DispatchEstimator.create(true);
- * estimator.entriesToRead(1000, 500);  // 500: nothing is known yet
- * estimator.recordPush(1000, 1);
- * estimator.entriesToRead(1000, 500);  // 1
+ * estimator.entriesToRead(1000, 500);  // 1: nothing is known yet
+ * estimator.recordPush(100, 1);
+ * estimator.entriesToRead(1000, 500);  // 10
  * }</pre>
  *
  * <p>Closing works as in {@link Tollgate}.
@@ -91,8 +91,8 @@ public final class DispatchEstimator extends NativeObject {
 
     /**
      * Returns the number of entries to read: {@code permits / max(average, 1)}, rounded up. It is
-     * the number of permits if this estimator is not precise, or has no average yet. It is at least
-     * 1, and at most the read batch size. Without permits it is 0.
+     * the number of permits if this estimator is not precise, and otherwise 1 while there is no
+     * average. It is at least 1, and at most the read batch size. Without permits it is 0.
      *
      * @param permits messages that the consumer can take; may be negative
      * @param readBatchSize entries read at once, at least 0; 0 counts as 1
