@@ -7,6 +7,7 @@ use crate::error::{within, ConfigError, Double};
 use crate::quota::{Limiter, LimiterConfig, Quota};
 use crate::ring::Window;
 use std::fmt;
+use std::hash::{BuildHasher, RandomState};
 
 pub const MIN_WINDOW_MS: u64 = 1_000;
 pub const MAX_WINDOW_MS: u64 = 30 * 24 * 3_600_000;
@@ -176,10 +177,10 @@ impl Config {
 ///
 /// # Examples
 /// ```
-/// let config = tollgate::Config::builder().seed(0x5eed).window_ms(600_000).build()?;
+/// let config = tollgate::Config::builder().window_ms(600_000).build()?;
 /// assert_eq!(config.layer_period_ms(), 150_000);
 ///
-/// let error = tollgate::Config::builder().seed(0x5eed).layers(2).build().unwrap_err();
+/// let error = tollgate::Config::builder().layers(2).build().unwrap_err();
 /// assert_eq!(error.to_string(), "layers = 2: must be 3 to 64");
 /// # Ok::<(), tollgate::ConfigError>(())
 /// ```
@@ -312,9 +313,9 @@ impl ConfigBuilder {
         self
     }
 
-    /// Sets the secret seed of the hash. Required.
+    /// Sets the seed of the hash. Default: random.
     ///
-    /// Take it from a source of randomness: whoever knows it can choose IDs that collide.
+    /// Set it only if a run must be repeatable: whoever knows the seed can choose IDs that collide.
     #[must_use]
     pub fn seed(mut self, seed: u64) -> Self {
         self.seed = Some(Seed(seed));
@@ -324,7 +325,7 @@ impl ConfigBuilder {
     /// Checks the settings and returns them as a [`Config`].
     ///
     /// # Errors
-    /// Returns an error that names the first setting that is out of its range, or a missing seed.
+    /// Returns an error that names the first setting that is out of its range.
     pub fn build(self) -> Result<Config, ConfigError> {
         let Self { config, seed } = self;
         within("window_ms", config.window_ms, MIN_WINDOW_MS, MAX_WINDOW_MS, " (milliseconds)")?;
@@ -336,15 +337,16 @@ impl ConfigBuilder {
         let affordable = (memory / 4 / BYTES_PER_PRINCIPAL_SLOT).min(u64::from(MAX_PRINCIPALS));
         let under = format!(" (under max_memory_bytes = {memory})");
         within("max_principals", u64::from(config.max_principals), 1, affordable, &under)?;
-        let Some(Seed(seed)) = seed else {
-            return Err(ConfigError {
-                field: "seed",
-                value: "unset".to_owned(),
-                range: "set to a secret random 64-bit number".to_owned(),
-            });
-        };
-        Ok(config.with_seed(seed))
+        Ok(config.with_seed(seed.map_or_else(secret_seed, |Seed(seed)| seed)))
     }
+}
+
+pub(crate) fn secret_seed() -> u64 {
+    if cfg!(any(test, tollgate_loom)) {
+        return 0x5eed;
+    }
+    // The operating system seeds RandomState, so nobody outside can know this number.
+    RandomState::new().hash_one(0_u64)
 }
 
 pub(crate) fn check_false_positive_rate(rate: f64) -> Result<(), ConfigError> {
@@ -397,7 +399,6 @@ mod tests {
             refused(b().max_principals(0)),
             "max_principals = 0: must be 1 to 104857 (under max_memory_bytes = 67108864)"
         );
-        assert_eq!(refused(Config::builder()), "seed = unset: must be set to a secret random 64-bit number");
     }
 
     #[test]

@@ -2,7 +2,6 @@
 
 use crate::config::{MAX_WINDOW_MS, MIN_WINDOW_MS};
 use crate::ConfigError;
-use std::hash::{BuildHasher, RandomState};
 use std::io;
 use std::time::Duration;
 
@@ -12,14 +11,6 @@ pub(crate) fn checked_ms(window: Duration) -> Result<u64, ConfigError> {
         return Err(ConfigError { field: "window", value: format!("{window:?}"), range });
     }
     Ok(window.as_nanos().div_ceil(1_000_000) as u64)
-}
-
-pub(crate) fn secret_seed() -> u64 {
-    if cfg!(any(test, tollgate_loom)) {
-        return 0x5eed;
-    }
-    // The operating system seeds RandomState, so nobody outside can know this number.
-    RandomState::new().hash_one(0_u64)
 }
 
 pub(crate) fn invalid_input(error: ConfigError) -> io::Error {

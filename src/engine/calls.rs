@@ -22,7 +22,7 @@ impl Engine {
     /// ```
     /// use tollgate::{Config, Decision, Engine};
     ///
-    /// let engine = Engine::new(Config::builder().seed(0x5eed).build()?);
+    /// let engine = Engine::new(Config::builder().build()?);
     /// let alice = engine.intern("alice", 0);
     /// assert_eq!(engine.track(alice, engine.key_of(b"phone"), 0), Decision::Admitted);
     /// assert_eq!(engine.track(alice, engine.key_of(b"phone"), 0), Decision::Known);
@@ -87,7 +87,7 @@ impl Engine {
     /// ```
     /// use tollgate::{Config, Decision, Engine, Touch};
     ///
-    /// let engine = Engine::new(Config::builder().seed(0x5eed).build()?);
+    /// let engine = Engine::new(Config::builder().build()?);
     /// let alice = engine.intern("alice", 0);
     /// assert_eq!(engine.touch(alice, 7, 0), Touch::New);
     /// // The host finds the key in its own records, so it must not be charged.
@@ -125,7 +125,7 @@ impl Engine {
     /// ```
     /// use tollgate::{Config, Decision, Engine};
     ///
-    /// let engine = Engine::new(Config::builder().seed(0x5eed).default_key_limit(Some(1)).build()?);
+    /// let engine = Engine::new(Config::builder().default_key_limit(Some(1)).build()?);
     /// let alice = engine.intern("alice", 0);
     /// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
     /// assert!(engine.forget(alice, 7, 0));
@@ -148,7 +148,7 @@ impl Engine {
     /// ```
     /// use tollgate::{Config, Decision, Engine, Refusal};
     ///
-    /// let engine = Engine::new(Config::builder().seed(0x5eed).default_key_limit(Some(0)).build()?);
+    /// let engine = Engine::new(Config::builder().default_key_limit(Some(0)).build()?);
     /// let alice = engine.intern("alice", 0);
     /// assert!(matches!(engine.track(alice, 7, 0), Decision::Throttled { .. }));
     /// assert_eq!(engine.refusal(alice, None, 7, 0), Some(Refusal::KeyLimit));

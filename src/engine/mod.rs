@@ -111,7 +111,7 @@ pub(crate) use tenants::Usage;
 /// // Each user may bring one new producer ID per hour. Choose the seed at random.
 /// let quota = Quota::per_hour(1.0, 1.0)?;
 /// let config = Config::builder().default_quota(Some(quota)).monotonic_clock(true);
-/// let engine = Engine::new(config.seed(0x5eed).build()?);
+/// let engine = Engine::new(config.build()?);
 /// let alice = engine.intern("alice", 0);
 /// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
 /// assert_eq!(engine.track(alice, 7, 0), Decision::Known);

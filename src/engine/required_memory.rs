@@ -22,7 +22,7 @@ impl Config {
     ///
     /// # Examples
     /// ```
-    /// let config = tollgate::Config::builder().seed(0x5eed).build()?;
+    /// let config = tollgate::Config::builder().build()?;
     /// assert!(config.memory_for_keys(6_000, 1_000) < 64 << 20);
     /// assert!(config.memory_for_keys(1, 20_000_000) > 64 << 20);
     /// # Ok::<(), tollgate::ConfigError>(())

@@ -86,7 +86,7 @@ impl Engine {
     /// ```
     /// use tollgate::{Config, Decision, Engine};
     ///
-    /// let config = Config::builder().seed(0x5eed).build()?;
+    /// let config = Config::builder().build()?;
     /// let engine = Engine::new(config.clone());
     /// let alice = engine.intern("alice", 0);
     /// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);

@@ -44,7 +44,7 @@ impl Config {
     ///
     /// # Examples
     /// ```
-    /// let config = tollgate::Config::builder().seed(0x5eed).build()?;
+    /// let config = tollgate::Config::builder().build()?;
     /// assert!(config.size_of_filter(1_000).bytes < 16_384);
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```

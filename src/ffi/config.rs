@@ -4,8 +4,6 @@
 use super::boundary::{borrow_mut, catch_panic, drop_raw, into_raw};
 use super::status::{refused, tollgate_status};
 use crate::{Config, ConfigBuilder, ConfigError, Limiter, Quota};
-use std::collections::hash_map::RandomState;
-use std::hash::BuildHasher;
 use std::os::raw::c_char;
 use std::ptr;
 
@@ -40,11 +38,7 @@ unsafe fn set(
 /// tollgate_config_free. Returns NULL only after an internal error.
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_config_new() -> *mut tollgate_config {
-    catch_panic(ptr::null_mut(), || {
-        // The operating system seeds RandomState, so nobody outside can know this number.
-        let secret = RandomState::new().hash_one(0_u64);
-        into_raw(tollgate_config(Config::builder().seed(secret)))
-    })
+    catch_panic(ptr::null_mut(), || into_raw(tollgate_config(Config::builder())))
 }
 
 /// Frees settings. Engines that were created from them stay. NULL does nothing.

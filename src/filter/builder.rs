@@ -7,10 +7,10 @@
 
 use super::growth::FilterGrowth;
 use super::{saved, LayeredBloomFilter, Settings, MAX_BYTES_BESIDE_LAYERS};
-use crate::config::{check_false_positive_rate, MAX_MEMORY_BYTES, MIN_MEMORY_BYTES};
+use crate::config::{check_false_positive_rate, secret_seed, MAX_MEMORY_BYTES, MIN_MEMORY_BYTES};
 use crate::error::within;
 use crate::ring::Window;
-use crate::settings::{checked_ms, invalid_input, secret_seed};
+use crate::settings::{checked_ms, invalid_input};
 use crate::sync::Arc;
 use crate::time::source::Clock;
 use crate::{file, snapshot, ConfigError};

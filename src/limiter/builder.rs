@@ -6,7 +6,7 @@
 use super::KeyLimiter;
 use crate::config::{MAX_MEMORY_BYTES, MAX_PRINCIPALS, MIN_MEMORY_BYTES};
 use crate::error::within;
-use crate::settings::{checked_ms, invalid_input, secret_seed};
+use crate::settings::{checked_ms, invalid_input};
 use crate::sync::Arc;
 use crate::time::source::Clock;
 use crate::{filter, snapshot, Config, ConfigError, Engine, Quota, Restored};
@@ -148,7 +148,6 @@ impl KeyLimiterBuilder {
         }
         let (tenants, bytes) = self.tenants_and_bytes()?;
         let config = Config::builder()
-            .seed(secret_seed())
             .monotonic_clock(true)
             .window_ms(checked_ms(self.window.unwrap_or(DEFAULT_WINDOW))?)
             .default_key_limit(engine_key_limit(self.key_limit))

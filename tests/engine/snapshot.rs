@@ -617,3 +617,9 @@ fn a_later_version_is_not_called_damaged() {
     assert_eq!(error, SnapshotError::Version(99));
     assert!(error.to_string().starts_with("snapshot version 99: this library reads versions "), "{error}");
 }
+
+#[test]
+fn each_engine_gets_a_seed_of_its_own_by_default() {
+    let key = || tollgate::Engine::new(tollgate::Config::builder().build().unwrap()).key_of(b"phone");
+    assert_ne!(key(), key());
+}

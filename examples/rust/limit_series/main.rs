@@ -4,7 +4,6 @@
 mod text_format;
 
 use std::error::Error;
-use std::hash::{BuildHasher, RandomState};
 use std::io::{self, BufRead, BufWriter, ErrorKind, Read, Write};
 use std::path::Path;
 use std::process::ExitCode;
@@ -64,8 +63,7 @@ fn run(state: &Path, job: &str, limit: &str) -> Result<(), Box<dyn Error>> {
 /// Starts empty only if there is no such file. A file that is no snapshot may be one that the user
 /// named by mistake, so it must not be replaced.
 fn open(state: &Path, now_ms: u64) -> Result<Engine, Box<dyn Error>> {
-    let secret = RandomState::new().hash_one(0);
-    let config = Config::builder().seed(secret).build()?;
+    let config = Config::builder().build()?;
     match snapshot::read_file(state) {
         Ok(bytes) => Ok(Engine::restore(config, &bytes, now_ms)?.0),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(Engine::new(config)),

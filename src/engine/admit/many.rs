@@ -39,7 +39,7 @@ impl Engine {
     /// use tollgate::Decision::{Admitted, Known};
     /// use tollgate::{Config, Engine};
     ///
-    /// let engine = Engine::new(Config::builder().seed(0x5eed).build()?);
+    /// let engine = Engine::new(Config::builder().build()?);
     /// let alice = engine.intern("alice", 0);
     /// let mut decisions = [Known; 3];
     /// engine.track_many(alice, &[7, 8, 7], 0, &mut decisions);

@@ -46,7 +46,7 @@ impl Engine {
     /// ```
     /// use tollgate::{Config, Decision, Engine};
     ///
-    /// let engine = Engine::new(Config::builder().seed(0x5eed).build()?);
+    /// let engine = Engine::new(Config::builder().build()?);
     /// let mut alice = engine.pin(engine.intern("alice", 0), 0);
     /// assert_eq!(alice.track(7), Decision::Admitted);
     /// assert_eq!(alice.track(7), Decision::Known);

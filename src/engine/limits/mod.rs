@@ -189,7 +189,7 @@ impl Engine {
     /// ```
     /// use tollgate::{Config, Decision, Engine};
     ///
-    /// let engine = Engine::new(Config::builder().seed(0x5eed).window_ms(60_000).build()?);
+    /// let engine = Engine::new(Config::builder().window_ms(60_000).build()?);
     /// engine.set_key_limit("alice", Some(1), 0)?;
     /// let alice = engine.intern("alice", 0);
     /// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
