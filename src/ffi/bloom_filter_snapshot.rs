@@ -79,7 +79,7 @@ pub unsafe extern "C" fn tollgate_bloom_filter_restore(
 
 /// Does the same as tollgate_bloom_filter_restore with a file of tollgate_bloom_filter_save.
 ///
-/// If there is no such file, the filter is empty. Returns TOLLGATE_STATUS_IO if the file can't be
+/// If its folder lacks the file, the filter is empty. Returns TOLLGATE_STATUS_IO if the file can't be
 /// read. The file stays as it is.
 #[allow(clippy::too_many_arguments, reason = "C has no closures, no slices and no results")]
 #[unsafe(no_mangle)]

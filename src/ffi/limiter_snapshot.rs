@@ -71,7 +71,7 @@ pub unsafe extern "C" fn tollgate_key_limiter_restore(
 
 /// Does the same as tollgate_key_limiter_restore with a file that tollgate_key_limiter_save wrote.
 ///
-/// If there is no such file, the limiter is empty. Returns TOLLGATE_STATUS_IO if the file can't be
+/// If its folder lacks the file, the limiter is empty. Returns TOLLGATE_STATUS_IO if the file can't be
 /// read. A damaged file stays as it is.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_restore_file(

@@ -11,7 +11,7 @@ const IN_USE: &str = "close other programs that use the file, or give this user 
 pub(super) fn for_create(error: Error) -> Error {
     let advice = match error.kind() {
         // A save creates no folder, because that would hide a volume that is not mounted.
-        ErrorKind::NotFound => "the folder does not exist; create or mount it",
+        ErrorKind::NotFound => return for_missing_folder(error),
         ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem => {
             "a save creates a second file; make the folder writable, and mount the folder instead of the file"
         }
@@ -19,6 +19,13 @@ pub(super) fn for_create(error: Error) -> Error {
         _ => return error,
     };
     advised(&error, advice)
+}
+
+pub(super) fn for_missing_folder(error: Error) -> Error {
+    match error.kind() {
+        ErrorKind::NotFound => advised(&error, "the folder does not exist; create or mount it"),
+        _ => error,
+    }
 }
 
 pub(super) fn for_rename(error: Error) -> Error {

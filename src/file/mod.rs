@@ -64,6 +64,19 @@ fn open_folder(folder: &Path) -> io::Result<File> {
     File::open(folder)
 }
 
+/// Reads a file like [`read_if_it_begins_with`]. Returns `None` if nothing has been saved there yet.
+///
+/// A missing folder is an error, because it may be a volume that is not mounted, and has the file.
+pub(crate) fn read_if_saved(magic: &[u8], path: &Path) -> io::Result<Option<Vec<u8>>> {
+    match read_if_it_begins_with(magic, path) {
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            let folder = Target::of(path)?.folder;
+            fs::metadata(folder).map(|_| None).map_err(advice::for_missing_folder)
+        }
+        read => read.map(Some),
+    }
+}
+
 /// Returns the whole file, or only its first bytes if it does not begin with `magic`.
 pub(crate) fn read_if_it_begins_with(magic: &[u8], path: &Path) -> io::Result<Vec<u8>> {
     let file =

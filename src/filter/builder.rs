@@ -92,15 +92,14 @@ impl LayeredBloomFilterBuilder {
     }
 
     /// Creates a filter from a file that [`LayeredBloomFilter::save`] wrote, as
-    /// [`restore`](Self::restore) does from bytes. If there is no such file, the filter is empty.
+    /// [`restore`](Self::restore) does from bytes. If its folder lacks the file, the filter is empty.
     ///
     /// # Errors
     /// Returns the errors of `restore` and of the file system. The file stays as it is.
     pub fn restore_file(self, path: impl AsRef<Path>) -> io::Result<LayeredBloomFilter> {
-        match file::read_if_it_begins_with(saved::MAGIC, path.as_ref()) {
-            Ok(bytes) => self.restore(&bytes),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => self.build().map_err(invalid_input),
-            Err(error) => Err(error),
+        match file::read_if_saved(saved::MAGIC, path.as_ref())? {
+            Some(bytes) => self.restore(&bytes),
+            None => self.build().map_err(invalid_input),
         }
     }
 

@@ -9,7 +9,7 @@ use crate::error::within;
 use crate::settings::{checked_ms, invalid_input};
 use crate::sync::Arc;
 use crate::time::source::Clock;
-use crate::{filter, snapshot, Config, ConfigError, Engine, Quota, Restored};
+use crate::{file, filter, snapshot, Config, ConfigError, Engine, Quota, Restored};
 use std::io;
 use std::path::Path;
 use std::time::Duration;
@@ -129,15 +129,14 @@ impl KeyLimiterBuilder {
     }
 
     /// Creates a limiter from a file that [`KeyLimiter::save`] wrote, as [`restore`](Self::restore)
-    /// does from bytes. If there is no such file, the limiter is empty.
+    /// does from bytes. If its folder lacks the file, the limiter is empty.
     ///
     /// # Errors
     /// Returns the errors of `restore` and of the file system. A damaged file stays as it is.
     pub fn restore_file(self, path: impl AsRef<Path>) -> io::Result<KeyLimiter> {
-        match snapshot::read_snapshot_file(path.as_ref()) {
-            Ok(bytes) => self.restore(&bytes),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => self.build().map_err(invalid_input),
-            Err(error) => Err(error),
+        match file::read_if_saved(snapshot::MAGIC, path.as_ref())? {
+            Some(bytes) => self.restore(&bytes),
+            None => self.build().map_err(invalid_input),
         }
     }
 

@@ -73,3 +73,24 @@ fn debug_shows_neither_the_seed_nor_a_tenant() {
         }
     }
 }
+
+#[test]
+fn a_restore_fails_if_the_folder_is_missing() {
+    let folder = std::env::current_exe().unwrap().with_extension("unmounted");
+    let assert_fails = |path: &std::path::Path| {
+        let of_filter = LayeredBloomFilter::builder(1, WINDOW, 0.01).restore_file(path).unwrap_err();
+        let of_limiter = KeyLimiter::builder().key_limit(1).restore_file(path).unwrap_err();
+        for error in [of_filter, of_limiter] {
+            assert_eq!(error.kind(), ErrorKind::NotFound);
+            assert!(error.to_string().ends_with("create or mount it"), "{error}");
+        }
+    };
+    assert_fails(&folder.join("state"));
+    #[cfg(unix)]
+    {
+        let link = folder.with_extension("link");
+        let _ = std::fs::remove_file(&link);
+        std::os::unix::fs::symlink(folder.join("state"), &link).unwrap();
+        assert_fails(&link);
+    }
+}

@@ -320,8 +320,8 @@ public final class LayeredBloomFilter extends NativeObject {
         }
 
         /**
-         * Like {@link #restore}, from a file that {@link LayeredBloomFilter#save} wrote. If there
-         * is no such file, the filter is empty.
+         * Like {@link #restore}, from a file that {@link LayeredBloomFilter#save} wrote. If its
+         * folder lacks the file, the filter is empty.
          *
          * @throws IOException names the file and says why. The file stays as it is
          */
