@@ -226,15 +226,6 @@ pub(crate) fn add_to_lead(snapshot: &mut [u8], ms: i64) {
     *checksum = xxh3_64(content).to_le_bytes();
 }
 
-/// Whether the system would give so many bytes now. An `Arc` can't be allocated in a way that may
-/// fail, so this tries, and gives them back.
-pub(crate) fn can_allocate(bytes: u64) -> bool {
-    let mut trial = Vec::<u8>::new();
-    let is_given = usize::try_from(bytes).is_ok_and(|bytes| trial.try_reserve_exact(bytes).is_ok());
-    drop(std::hint::black_box(trial));
-    is_given
-}
-
 /// The error for a system that does not give the memory for something.
 pub(crate) fn out_of_memory(what: &str, bytes: u64) -> io::Error {
     let why = format!("not enough memory for {what}: it needs up to {bytes} bytes");

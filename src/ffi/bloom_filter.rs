@@ -12,7 +12,8 @@ use std::time::Duration;
 /// A layered Bloom filter whose keys expire. Any number of threads may use it at once.
 ///
 /// A key stays for at least the window after its last insert, and at most a third longer. If more
-/// keys come than expected, the filter grows. At its memory limit it forgets its oldest keys early.
+/// keys come than expected, the filter grows. It forgets its oldest keys early only at a
+/// memory limit, or if the system refuses it memory.
 pub struct tollgate_bloom_filter(pub(super) LayeredBloomFilter);
 
 /// The settings of tollgate_bloom_filter_new_with.
@@ -71,8 +72,7 @@ pub unsafe extern "C" fn tollgate_bloom_filter_new(
 
 /// Does the same as tollgate_bloom_filter_new, with a memory limit and a clock.
 ///
-/// A limit of 0 is the default: 16 times what the expected keys take, but at least 64 MiB. A clock
-/// of NULL is the system's.
+/// A limit of 0 is the default: no limit. A clock of NULL is the system's.
 #[allow(clippy::too_many_arguments, reason = "C has no closures and no results: two of them take five")]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_bloom_filter_new_with(

@@ -13,7 +13,7 @@ use crate::ring::Window;
 use crate::settings::{checked_ms, invalid_input};
 use crate::sync::Arc;
 use crate::time::source::Clock;
-use crate::{file, snapshot, ConfigError};
+use crate::{file, memory, ConfigError};
 use std::io;
 use std::path::Path;
 use std::time::Duration;
@@ -23,10 +23,11 @@ use std::time::Duration;
 /// period stays for a whole window.
 const PERIODS: u32 = 4;
 const MAX_EXPECTED_KEYS: u64 = 10_000_000_000;
-/// The default memory limit, as a multiple of the bytes that the expected keys need.
-const DEFAULT_MEMORY_FACTOR: u64 = 16;
-/// The lower bound of the default memory limit: 64 MiB.
-const MIN_DEFAULT_MEMORY_BYTES: u64 = 64 << 20;
+/// The multiple of the expected keys' bytes that stands in for a missing memory limit where a flood
+/// makes layers grow fast. A flood that ends suddenly wastes at most an eighth of those bytes.
+const FLOOD_MEMORY_FACTOR: u64 = 16;
+/// The lower bound of those bytes: 64 MiB.
+const MIN_FLOOD_MEMORY_BYTES: u64 = 64 << 20;
 
 /// Builds a [`LayeredBloomFilter`].
 #[derive(Clone, Debug)]
@@ -43,8 +44,8 @@ impl LayeredBloomFilterBuilder {
         Self { expected_keys, window, false_positive_rate, max_memory_bytes: None, clock: None }
     }
 
-    /// Sets the memory limit in bytes, up to which the filter grows. The default is 16 times the
-    /// memory that the expected keys need if they come evenly and once each, but at least 64 MiB.
+    /// Sets a memory limit in bytes, at which the filter forgets its oldest keys early. By default
+    /// it grows as a set would, for as long as the system has memory.
     ///
     /// At a false-positive rate of 0.001, a key that comes once takes under 5 bytes. A key that is
     /// inserted again and again is stored in the layers of all four periods, and takes up to four
@@ -114,17 +115,17 @@ impl LayeredBloomFilterBuilder {
         // One layer for each period, and one more for an expired layer that is still being freed.
         let layer_bytes = u64::from(PERIODS + 1) * growth.expected_layer_bytes();
         let needed_bytes = (MAX_BYTES_BESIDE_LAYERS + layer_bytes).max(MIN_MEMORY_BYTES);
-        let default_bytes =
-            (DEFAULT_MEMORY_FACTOR * needed_bytes).clamp(MIN_DEFAULT_MEMORY_BYTES, MAX_MEMORY_BYTES);
-        let max_bytes = self.max_memory_bytes.unwrap_or(default_bytes);
+        let max_bytes = self.max_memory_bytes.unwrap_or(MAX_MEMORY_BYTES);
         let unit = format!(" (bytes, for expected_keys = {keys})");
         within("max_memory_bytes", max_bytes, needed_bytes, MAX_MEMORY_BYTES, &unit)?;
         // A size that is too large must fail now, and not when a later period needs its layer.
-        if !snapshot::can_allocate(layer_bytes) {
+        if !memory::can_allocate(layer_bytes) {
             let range = format!("few enough for the system's memory (these need {needed_bytes} bytes)");
             return Err(ConfigError { field: "expected_keys", value: keys.to_string(), range });
         }
-        growth.set_limit(max_bytes - MAX_BYTES_BESIDE_LAYERS);
+        let flood_bytes =
+            self.max_memory_bytes.unwrap_or((FLOOD_MEMORY_FACTOR * needed_bytes).max(MIN_FLOOD_MEMORY_BYTES));
+        growth.set_limits(max_bytes - MAX_BYTES_BESIDE_LAYERS, flood_bytes - MAX_BYTES_BESIDE_LAYERS);
         Ok(Settings { window, growth, clock: self.clock.unwrap_or_else(Clock::system) })
     }
 }

@@ -32,6 +32,16 @@ const HEADROOM_DIVISOR: u64 = 32;
 /// older layers are evicted. The size is tiny, because a period may bring only a few keys, which
 /// would not be worth an eviction.
 const MIN_FIRST_LAYER_BYTES: u64 = 1024;
+/// The divisor for the part of its layers' bytes that a filter evicts if the system has no memory
+/// left. With less, tiny layers would pile up and slow each lookup.
+const SHORTAGE_DIVISOR: u64 = 8;
+
+/// Returns how many layers of `ring`, counted from the newest, stay if the system has no memory left.
+pub(crate) fn layers_kept_in_shortage(ring: &[Layer]) -> usize {
+    let bytes_of = |layers: &[Layer]| layers.iter().map(Layer::bytes).sum::<u64>();
+    let enough = bytes_of(ring) / SHORTAGE_DIVISOR;
+    (0..ring.len()).rev().find(|&kept| bytes_of(&ring[kept..]) >= enough).unwrap_or(0)
+}
 
 /// How many keys a filter has lost, by evicting them before they expired, and when it last did.
 #[derive(Clone, Copy, Default)]
@@ -120,15 +130,24 @@ pub(crate) struct FilterGrowth {
     periods: u32,
     /// The maximum number of bytes that all layers together may take.
     limit: u64,
+    /// What counts as the limit where a flood makes layers grow fast. It is lower than `limit` if
+    /// the user has set none.
+    flood_limit: u64,
 }
 
 impl FilterGrowth {
     /// Creates the sizing rules for a filter with the false-positive rate `rate`. A layer lives for
     /// `periods` periods, and the user expects `expected_keys` within any `periods - 1` of them.
-    /// The memory is unlimited until [`set_limit`](Self::set_limit) sets a limit.
+    /// The memory is unlimited until [`set_limits`](Self::set_limits) sets a limit.
     pub(crate) fn new(expected_keys: u64, rate: f64, periods: u32) -> Self {
         let min_capacity = with_margin(expected_keys.div_ceil(u64::from(periods) - 1));
-        Self { sizing: Sizing::new(rate, periods, u64::MAX), min_capacity, periods, limit: u64::MAX }
+        Self {
+            sizing: Sizing::new(rate, periods, u64::MAX),
+            min_capacity,
+            periods,
+            limit: u64::MAX,
+            flood_limit: u64::MAX,
+        }
     }
 
     /// Returns the bytes of a layer that holds the expected keys of one period.
@@ -138,8 +157,9 @@ impl FilterGrowth {
 
     /// Sets the maximum number of bytes for all layers together, and derives the maximum size of
     /// one layer from it.
-    pub(crate) fn set_limit(&mut self, bytes: u64) {
+    pub(crate) fn set_limits(&mut self, bytes: u64, flood_limit: u64) {
         self.limit = bytes;
+        self.flood_limit = flood_limit;
         let expected_blocks = self.sizing.blocks_for(self.min_capacity, 0);
         self.sizing.max_blocks = expected_blocks.max(bytes / LARGEST_LAYER_DIVISOR / BLOCK_BYTES);
     }
@@ -221,7 +241,7 @@ impl FilterGrowth {
                 rest_of_busiest.max(newest.capacity.saturating_mul(2)),
             )
         } else {
-            period.next_capacity(&self.sizing, flood_bytes(self.limit, used))
+            period.next_capacity(&self.sizing, flood_bytes(self.flood_limit, used))
         };
         let priority = if trend == Trend::Lasting { Priority::EndsLosses } else { Priority::Growing };
         (self.sizing.shape_after(&period.shapes, capacity), priority)

@@ -198,6 +198,15 @@ impl NameMemory {
     }
 }
 
+/// Whether the system would give so many bytes now. An `Arc` can't be allocated in a way that may
+/// fail, so this tries, and gives them back.
+pub(crate) fn can_allocate(bytes: u64) -> bool {
+    let mut trial = Vec::<u8>::new();
+    let is_given = usize::try_from(bytes).is_ok_and(|bytes| trial.try_reserve_exact(bytes).is_ok());
+    drop(std::hint::black_box(trial));
+    is_given
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

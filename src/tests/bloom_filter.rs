@@ -8,6 +8,17 @@ pub(super) fn builder(expected_keys: u64, clock: &TestClock) -> LayeredBloomFilt
 }
 
 #[test]
+fn without_a_memory_limit_a_filter_grows_and_loses_no_key() {
+    const KEYS: u64 = 8_000_000;
+    let clock = TestClock::default();
+    let filter = LayeredBloomFilter::builder(1_000, WINDOW, 0.000_001).clock(clock.reader()).build().unwrap();
+    (0..KEYS).for_each(|key| _ = filter.insert(key));
+    assert_eq!(filter.lost_keys(), 0);
+    assert!((0..KEYS).step_by(1_000).all(|key| filter.contains(key)));
+    assert!((64 << 20..40 * KEYS).contains(&filter.memory_bytes()), "{}", filter.memory_bytes());
+}
+
+#[test]
 fn answers_agree_with_an_exact_map() {
     for seed in 1..=12 {
         let mut random = Random::new(seed);

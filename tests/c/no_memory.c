@@ -17,13 +17,13 @@ static int checks;
         }                                                               \
     } while (0)
 
-/* Lets the process have one mebibyte more than it has now. */
-static void limit_the_memory(struct rlimit limit) {
+/* Lets the process have so many mebibytes more than it has now. */
+static void limit_the_memory(struct rlimit limit, unsigned long mebibytes) {
     unsigned long pages = 0;
     FILE *sizes = fopen("/proc/self/statm", "r");
     CHECK(sizes != NULL && fscanf(sizes, "%lu", &pages) == 1);
     fclose(sizes);
-    limit.rlim_cur = pages * (unsigned long)sysconf(_SC_PAGESIZE) + (1 << 20);
+    limit.rlim_cur = pages * (unsigned long)sysconf(_SC_PAGESIZE) + (mebibytes << 20);
     CHECK(setrlimit(RLIMIT_AS, &limit) == 0);
 }
 
@@ -31,9 +31,24 @@ static void limit_the_memory(struct rlimit limit) {
 static void a_filter_goes_on_with_a_smaller_layer(struct rlimit before) {
     tollgate_bloom_filter *seen = NULL;
     CHECK(tollgate_bloom_filter_new(100000000, 3600000, 0.001, &seen, NULL, 0) == TOLLGATE_STATUS_OK);
-    limit_the_memory(before);
+    limit_the_memory(before, 1);
     CHECK(tollgate_bloom_filter_insert(seen, tollgate_integer(7)));
     CHECK(!tollgate_bloom_filter_insert(seen, tollgate_integer(7)));
+    CHECK(setrlimit(RLIMIT_AS, &before) == 0);
+    tollgate_bloom_filter_free(seen);
+}
+
+/* The filter has no limit of its own, and its keys would take 20 MB. */
+static void a_filter_forgets_old_keys_if_the_system_has_no_memory(struct rlimit before) {
+    const uint64_t keys = 4000000;
+    tollgate_bloom_filter *seen = NULL;
+    CHECK(tollgate_bloom_filter_new(1000, 3600000, 0.001, &seen, NULL, 0) == TOLLGATE_STATUS_OK);
+    limit_the_memory(before, 4);
+    for (uint64_t key = 0; key < keys; key++) {
+        tollgate_bloom_filter_insert(seen, tollgate_integer(key));
+    }
+    CHECK(tollgate_bloom_filter_lost_keys(seen) > 0);
+    CHECK(tollgate_bloom_filter_contains(seen, tollgate_integer(keys - 1)));
     CHECK(setrlimit(RLIMIT_AS, &before) == 0);
     tollgate_bloom_filter_free(seen);
 }
@@ -45,6 +60,10 @@ int main(void) {
     uint32_t alice;
     size_t length;
     struct rlimit before;
+    /* First, because the allocator keeps what the other tests have freed. */
+    CHECK(getrlimit(RLIMIT_AS, &before) == 0);
+    a_filter_forgets_old_keys_if_the_system_has_no_memory(before);
+
     /* Each of these principals starts with a layer of a mebibyte. */
     CHECK(tollgate_config_set_default_quota(config, 1e9, 1, NULL, 0) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
@@ -56,9 +75,9 @@ int main(void) {
     }
     tollgate_snapshot *snapshot = tollgate_snapshot_new(engine, 0);
     const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
-    CHECK(length > 20 << 20 && getrlimit(RLIMIT_AS, &before) == 0);
+    CHECK(length > 20 << 20);
 
-    limit_the_memory(before);
+    limit_the_memory(before, 1);
     CHECK(tollgate_snapshot_new(engine, 0) == NULL);
     CHECK(tollgate_engine_restore(config, bytes, length, 0, &restored, NULL, error, sizeof error) ==
           TOLLGATE_STATUS_FULL);

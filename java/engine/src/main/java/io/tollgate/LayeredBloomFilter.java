@@ -21,9 +21,9 @@ import java.util.Objects;
  * }</pre>
  *
  * <p>A key stays for at least the window after its last insert, and at most a third longer. If more
- * keys come than expected, the filter grows and keeps its false-positive rate. At its {@linkplain
- * Builder#maxMemoryBytes memory limit} it forgets its oldest keys early, and counts them in {@link
- * #lostKeys}.
+ * keys come than expected, the filter grows and keeps its false-positive rate. It forgets its
+ * oldest keys early only at a {@linkplain Builder#maxMemoryBytes memory limit}, or if the system
+ * refuses it memory. It counts them in {@link #lostKeys}.
  *
  * <p>A string and its UTF-8 bytes are one key. The integer 7 and the string "7" are two.
  *
@@ -266,10 +266,7 @@ public final class LayeredBloomFilter extends NativeObject {
             this.falsePositiveRate = falsePositiveRate;
         }
 
-        /**
-         * Sets the limit up to which the filter grows. Default: 16 times what the expected keys
-         * take if they come evenly and once each, but at least 64 MiB.
-         */
+        /** Sets the limit up to which the filter grows. Default: none. */
         public Builder maxMemoryBytes(long bytes) {
             hasMaxMemory = true;
             maxMemoryBytes = bytes;
