@@ -124,6 +124,6 @@ fn the_java_column_is_true() {
     let folder = "java/engine/src/main/java/io/tollgate";
     let source = read(&format!("{folder}/Tollgate.java")) + &read(&format!("{folder}/TollgateConfig.java"));
     let public = source.lines().filter(|line| line.trim_start().starts_with("public "));
-    let plumbing = ["builder", "build", "close", "nativeLibrary", "startCleaner"];
+    let plumbing = ["builder", "build", "close", "nativeLibrary"];
     assert_column(4, public.filter_map(function).collect(), &plumbing);
 }

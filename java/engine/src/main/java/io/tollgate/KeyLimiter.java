@@ -27,8 +27,9 @@ import java.util.function.BiConsumer;
  * The integer 7 and the string "7" are not.
  *
  * <p>After {@link #close} calls throw {@link IllegalStateException}, and calls under way end as
- * usual. The native memory is freed with the last of them, or without {@code close} once this
- * object is unreachable. A call throws {@link TollgateNativeException} after an internal error.
+ * usual. The native memory is freed with the last of them. Without {@code close}, the next new
+ * object of this library frees it once this one is unreachable.
+ * A call throws {@link TollgateNativeException} after an internal error.
  */
 public final class KeyLimiter extends NativeObject {
     private final InstantSource clock;

@@ -28,8 +28,9 @@ import java.util.Objects;
  * <p>A string and its UTF-8 bytes are one key. The integer 7 and the string "7" are two.
  *
  * <p>After {@link #close} calls throw {@link IllegalStateException}, and calls under way end as
- * usual. The native memory is freed with the last of them, or without {@code close} once this
- * object is unreachable. A call throws {@link TollgateNativeException} after an internal error.
+ * usual. The native memory is freed with the last of them. Without {@code close}, the next new
+ * object of this library frees it once this one is unreachable.
+ * A call throws {@link TollgateNativeException} after an internal error.
  */
 public final class LayeredBloomFilter extends NativeObject {
     private final InstantSource clock;

@@ -1,7 +1,7 @@
 package io.tollgate;
 
-import java.lang.ref.Cleaner;
 import java.lang.ref.PhantomReference;
+import java.lang.ref.ReferenceQueue;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.function.LongConsumer;
@@ -14,6 +14,10 @@ import java.util.function.LongConsumer;
  * of field prevents that: some libraries copy transient fields, and some even copy references of
  * {@code java.lang.ref}. But none copies static fields. So an object holds only an index into this
  * table, and gets its address only if the entry refers to that very object.
+ *
+ * <p>Each new object frees the addresses of those that have become unreachable. A thread for that,
+ * such as a {@code Cleaner}, would keep this class's loader alive. An application with an object in
+ * a static field could then never be unloaded.
  *
  * <p>Bounded: the table has at most twice as many slots as objects were ever alive at once.
  */
@@ -35,48 +39,43 @@ final class NativeHandles {
     /** No slot below this index is free. Guarded by the class's lock. */
     private static int firstFree;
 
+    private static final ReferenceQueue<NativeObject> UNREACHABLE = new ReferenceQueue<>();
+
     private NativeHandles() {}
 
     /**
-     * One address and its owner, and the task that frees both. A weak reference would be cleared
-     * while a finalizer can still call the owner.
+     * One address and its owner. A weak reference would be cleared while a finalizer can still call
+     * the owner.
      */
-    private static final class Entry extends PhantomReference<NativeObject> implements Runnable {
+    private static final class Entry extends PhantomReference<NativeObject> {
         private final int slot;
         private final long handle;
         private final LongConsumer free;
 
         Entry(NativeObject owner, int slot, long handle, LongConsumer free) {
-            super(owner, null);
+            super(owner, UNREACHABLE);
             this.slot = slot;
             this.handle = handle;
             this.free = free;
         }
+    }
 
-        @Override
-        public void run() {
-            remove(slot);
-            free.accept(handle);
+    /** Frees the addresses and the slots of all owners that the collector has found unreachable. */
+    static void freeUnreachable() {
+        while (UNREACHABLE.poll() instanceof Entry entry) {
+            remove(entry.slot);
+            entry.free.accept(entry.handle);
         }
     }
 
-    /**
-     * Adds an address, and returns its slot. The cleaner frees both once the owner is unreachable.
-     * If this throws, the caller must free the address.
-     */
-    static synchronized int add(NativeObject owner, long handle, LongConsumer free, Cleaner cleaner) {
+    /** Adds an address, and returns its slot. If this throws, the caller must free the address. */
+    static synchronized int add(NativeObject owner, long handle, LongConsumer free) {
         int slot = TAKEN.nextClearBit(firstFree);
         if (slot == entries.length) {
             entries = Arrays.copyOf(entries, 2 * slot);
         }
         Entry entry = new Entry(owner, slot, handle, free);
         TAKEN.set(slot);
-        try {
-            cleaner.register(owner, entry);
-        } catch (Throwable failure) {
-            TAKEN.clear(slot);
-            throw failure;
-        }
         entries[slot] = entry;
         firstFree = slot + 1;
         return slot;

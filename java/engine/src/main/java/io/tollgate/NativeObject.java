@@ -1,21 +1,18 @@
 package io.tollgate;
 
-import java.lang.ref.Cleaner;
 import java.lang.ref.Reference;
 import java.util.function.LongConsumer;
 
 /**
  * Owns an object of the native library, and frees its memory. Not API.
  *
- * <p>The memory is freed once this Java object is unreachable. So a method gets the object's
+ * <p>The memory is freed only after this Java object is unreachable. So a method gets the object's
  * address from {@link #openHandle}, and calls {@link Reference#reachabilityFence} after the native
  * call. Then no call can use freed memory. Only {@link #close} writes to shared memory.
  *
  * <p>No field holds the address, because serializers copy fields: see {@link NativeHandles}.
  */
 abstract class NativeObject implements AutoCloseable {
-    private static Cleaner cleaner;
-
     /** This object's index in {@link NativeHandles}. */
     private final int slot;
 
@@ -28,19 +25,12 @@ abstract class NativeObject implements AutoCloseable {
             throw new TollgateNativeException("the native library could not create the object");
         }
         try {
-            slot = NativeHandles.add(this, handle, free, cleaner());
+            NativeHandles.freeUnreachable();
+            slot = NativeHandles.add(this, handle, free);
         } catch (Throwable failure) {
             free.accept(handle);
             throw failure;
         }
-    }
-
-    // Not in a static initialiser: starting a thread can fail, and that must only fail one call.
-    static synchronized Cleaner cleaner() {
-        if (cleaner == null) {
-            cleaner = Cleaner.create();
-        }
-        return cleaner;
     }
 
     /** Later calls throw {@link IllegalStateException}. Closing twice does nothing. */

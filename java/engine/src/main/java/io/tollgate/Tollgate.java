@@ -24,8 +24,9 @@ import java.util.Objects;
  * }</pre>
  *
  * <p>After {@link #close} calls throw {@link IllegalStateException}, and calls under way end as
- * usual. The native memory is freed with the last of them, or without {@code close} once this
- * object is unreachable. No call writes to shared memory on the Java side.
+ * usual. The native memory is freed with the last of them. Without {@code close}, the next new
+ * object of this library frees it once this one is unreachable.
+ * No call writes to shared memory on the Java side.
  */
 public final class Tollgate extends NativeObject {
     /**
@@ -90,14 +91,6 @@ public final class Tollgate extends NativeObject {
             long handle = NativeEngine.restoreFile(checked.handle(), path, nowMs, counts);
             return NativeAnswers.restored(new Tollgate(handle), counts);
         }
-    }
-
-    /**
-     * Starts the daemon thread that frees native memory. The first engine does this as well. Call
-     * it when the thread must be there earlier, for example before a test counts threads.
-     */
-    public static void startCleaner() {
-        cleaner();
     }
 
     /**

@@ -154,6 +154,7 @@ class CopyTest {
             assertTrue(tries < 600, "the slots stay taken");
             System.gc();
             Thread.sleep(100);
+            DispatchEstimator.create(true);
         }
         IntStream.range(0, 10_000).forEach(i -> DispatchEstimator.create(true));
         for (int i = 0; i < kept.size(); i++) {

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.Collections;
 import java.util.concurrent.TimeUnit;
-
 import org.apache.kafka.common.errors.ThrottlingQuotaExceededException;
 import org.apache.kafka.common.metrics.MetricConfig;
 import org.apache.kafka.common.metrics.Metrics;
@@ -65,7 +64,9 @@ class KafkaTokenBucketTest {
             this.quota = quota;
             capacity = samples * (sampleMs / 1000.0) * quota;
             ours = TokenBucket.full(quota, capacity, firstMs);
-            config = new MetricConfig().samples(samples).timeWindow(sampleMs, TimeUnit.MILLISECONDS)
+            config = new MetricConfig()
+                    .samples(samples)
+                    .timeWindow(sampleMs, TimeUnit.MILLISECONDS)
                     .quota(new Quota(quota, true));
             metrics = new Metrics(new MetricConfig(), Collections.emptyList(), clock);
             sensor = metrics.sensor("mutations", config);
@@ -102,7 +103,8 @@ class KafkaTokenBucketTest {
             double exact = -ours.tokens(now) / quota * 1000;
             boolean isHalf = Math.abs(exact - Math.floor(exact) - 0.5) < 1e-5;
             long off = Math.abs(expected - actual);
-            assertTrue(off == 0 || off == 1 && isHalf, () -> where + ": Kafka's " + expected + ", Tollgate's " + actual);
+            assertTrue(
+                    off == 0 || off == 1 && isHalf, () -> where + ": Kafka's " + expected + ", Tollgate's " + actual);
         }
 
         void assertTokens(double kafkasTokens, double oursTokens, long now) {
@@ -137,7 +139,9 @@ class KafkaTokenBucketTest {
                 throttled += waitMs > 0 ? 1 : 0;
             }
         }
-        assertTrue(throttled > RandomEvents.COUNT / 50 && throttled < RandomEvents.COUNT * 49 / 50, throttled + " throttled");
+        assertTrue(
+                throttled > RandomEvents.COUNT / 50 && throttled < RandomEvents.COUNT * 49 / 50,
+                throttled + " throttled");
     }
 
     @ParameterizedTest(name = "{0} a second, {1} samples of {2} ms")

@@ -8,8 +8,7 @@ import java.nio.file.Path;
 
 /** Measures heap allocation and the size of the process. */
 final class Memory {
-    private Memory() {
-    }
+    private Memory() {}
 
     /**
      * The bytes that a call allocates. It is the minimum of several runs, because the JVM itself
@@ -34,8 +33,11 @@ final class Memory {
     }
 
     static long residentBytes() throws Exception {
-        return Files.readAllLines(Path.of("/proc/self/status")).stream().filter(line -> line.startsWith("VmRSS:"))
-                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) * 1024).findFirst().orElseThrow();
+        return Files.readAllLines(Path.of("/proc/self/status")).stream()
+                .filter(line -> line.startsWith("VmRSS:"))
+                .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) * 1024)
+                .findFirst()
+                .orElseThrow();
     }
 
     /**
@@ -44,11 +46,12 @@ final class Memory {
      * @return how much it has grown
      */
     static long grownSince(long before, long enough) throws Exception {
-        // The Cleaner frees objects some time after the collector has found them.
+        // A new object frees those that the collector has found.
         long grown = Long.MAX_VALUE;
         for (int tries = 0; tries < 50 && grown > enough; tries++) {
             System.gc();
             Thread.sleep(100);
+            DispatchEstimator.create(false).close();
             grown = residentBytes() - before;
         }
         return grown;

@@ -1,6 +1,5 @@
 package io.tollgate.kafka;
 
-import io.tollgate.Tollgate;
 import io.tollgate.kafka.hooks.HookTransformer;
 import io.tollgate.kafka.log.AgentLog;
 import java.lang.instrument.Instrumentation;
@@ -24,9 +23,6 @@ public final class TollgateAgent {
             return;
         }
         try {
-            // Not with the first broker: tests with embedded brokers check that none leaves a
-            // thread behind.
-            Tollgate.startCleaner();
             HookTransformer.install(instrumentation);
         } catch (Throwable e) {
             AgentLog.disabled(e.toString());
