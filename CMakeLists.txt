@@ -50,8 +50,11 @@ else()
   string(REGEX REPLACE ".* " libtollgate.so. soname "${abi}")
   set(shared libtollgate.so)
   if(CMAKE_HOST_SYSTEM_NAME STREQUAL Linux)
+    # Not CMAKE_LINKER: with Clang that is LLD, which before version 19 lacks an option of the script.
+    execute_process(COMMAND "${CMAKE_C_COMPILER}" -print-prog-name=ld
+      OUTPUT_VARIABLE linker OUTPUT_STRIP_TRAILING_WHITESPACE)
     # These are the very libraries of `make install`.
-    list(APPEND environment "BUILT=${PROJECT_BINARY_DIR}/cargo" "RELEASE=${built}" "LD=${CMAKE_LINKER}"
+    list(APPEND environment "BUILT=${PROJECT_BINARY_DIR}/cargo" "RELEASE=${built}" "LD=${linker}"
       "OBJCOPY=${CMAKE_OBJCOPY}")
     set(build "${PROJECT_SOURCE_DIR}/scripts/build-c" --target ${target})
   else()
@@ -62,7 +65,7 @@ endif()
 set(archives ${static} ${import})
 list(TRANSFORM archives PREPEND "${built}/" OUTPUT_VARIABLE built_archives)
 list(TRANSFORM archives PREPEND "${lib}/")
-file(GLOB_RECURSE sources src/*.rs)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS src/*.rs)
 add_custom_command(
   OUTPUT "${lib}/${soname}" ${archives}
   COMMAND "${CMAKE_COMMAND}" -E env ${environment} ${build}
@@ -74,6 +77,14 @@ add_custom_command(
   COMMENT "Building Tollgate with Cargo for ${target}"
   VERBATIM)
 add_custom_target(tollgate_cargo DEPENDS "${lib}/${soname}" ${archives})
+
+# An installed program needs the shared library. A project that links neither target has not built it.
+include(GNUInstallDirs)
+if(WIN32)
+  install(PROGRAMS "${lib}/${soname}" TYPE BIN OPTIONAL)
+else()
+  install(PROGRAMS "${lib}/${soname}" TYPE LIB OPTIONAL)
+endif()
 
 add_library(Tollgate::tollgate SHARED IMPORTED GLOBAL)
 set_target_properties(Tollgate::tollgate PROPERTIES IMPORTED_LOCATION "${lib}/${soname}")
