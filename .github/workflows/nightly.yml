@@ -28,7 +28,7 @@ jobs:
       # libFuzzer is written in C++, and weaken.py in Python.
       - run: sudo apt-get update -qq && sudo apt-get install -y g++ python3
       - run: make ${{ matrix.target }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: failure()
         with:
           name: findings-${{ strategy.job-index }}
@@ -47,7 +47,7 @@ jobs:
           distribution: temurin
           java-version: 17
       # With it, scripts/jdk installs the JDK 25 that Fray needs.
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: rustup update --no-self-update stable
       - run: make test-planted-faults
 
@@ -72,7 +72,7 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: rustup update --no-self-update stable
       - run: sudo apt-get update -qq && sudo apt-get install -y locales language-pack-tr python3-venv
       - name: The user is not root
@@ -92,7 +92,7 @@ jobs:
       - run: rustup component add llvm-tools
       - run: cargo install --locked --version 0.8.5 cargo-llvm-cov
       - run: make coverage
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}
         with:
           name: coverage
