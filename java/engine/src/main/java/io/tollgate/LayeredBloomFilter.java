@@ -191,7 +191,8 @@ public final class LayeredBloomFilter extends NativeObject {
 
     /**
      * Writes a {@link #snapshot} for {@link Builder#restoreFile}, into a file that only its owner
-     * can read. After a crash, the file holds either the old snapshot or the new one.
+     * can read. On Windows, it gets its folder's permissions instead. After a crash, the file holds
+     * either the old snapshot or the new one.
      *
      * @throws IOException names the file and says why
      */
