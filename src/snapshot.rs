@@ -287,6 +287,7 @@ pub fn read_file(path: &Path) -> io::Result<Vec<u8>> {
 
 /// Like [`read_file`], but of any other file it returns only the first bytes. A restore refuses
 /// those.
+#[cfg(feature = "ffi")]
 pub(crate) fn read_snapshot_file(path: &Path) -> io::Result<Vec<u8>> {
     file::read_if_it_begins_with(MAGIC, path)
 }
