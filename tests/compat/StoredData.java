@@ -87,7 +87,10 @@ public final class StoredData {
 
     /** A recovery from the oldest snapshot that has packed producers needs each file of the chain. */
     private static void chain(Path data) throws Exception {
-        String oldest = files(data, ".tollgate").get(0).getFileName().toString();
+        String oldest = files(data.resolve(FLOOD + "-0"), ".tollgate")
+                .get(0)
+                .getFileName()
+                .toString();
         long offset = Long.parseLong(oldest.substring(0, 20));
         Files.delete(data.resolve(".kafka_cleanshutdown"));
         Files.writeString(data.resolve("recovery-point-offset-checkpoint"), "0\n1\n" + FLOOD + " 0 " + offset + "\n");
@@ -108,27 +111,32 @@ public final class StoredData {
         Brokers.stop(broker);
     }
 
-    /** The file {@code tollgate.packed} lets a broker bound its load in a mode that does not pack. */
+    /** With the file {@code tollgate.packed}, a recovery bounds its snapshots in a mode that does not pack. */
     private static void flag(Path data) throws Exception {
         KafkaRaftServer broker = startWithSmallBudget(data, "observe");
-        Brokers.use("mode observe bounds the load", () -> {
-            return (Long) Brokers.read(SUMS, "PackedEntries") + (Long) Brokers.read(SUMS, "Forgotten") > 0;
-        });
+        Brokers.use(
+                "mode observe splits the snapshot of a recovery",
+                () -> !files(data.resolve("quiet-0"), ".tollgate").isEmpty());
         Brokers.stop(broker);
     }
 
     private static KafkaRaftServer startWithSmallBudget(Path data, String mode) throws Exception {
         double share = SMALL_BUDGET_BYTES / Runtime.getRuntime().maxMemory();
         Map<String, String> settings = Map.of(
-                "producer.id.quota.mode", mode,
-                "producer.id.quota.heap.share", String.format(Locale.ROOT, "%.15f", share),
-                "producer.id.quota.min.idle.ms", Long.toString(IDLE_TIME.toMillis()));
+                "log.cleaner.dedupe.buffer.size",
+                "4000000",
+                "producer.id.quota.mode",
+                mode,
+                "producer.id.quota.heap.share",
+                String.format(Locale.ROOT, "%.15f", share),
+                "producer.id.quota.min.idle.ms",
+                Long.toString(IDLE_TIME.toMillis()));
         return Brokers.start(mode, data, settings);
     }
 
-    /** The files of the flooded partition, oldest first. */
-    private static List<Path> files(Path data, String suffix) throws Exception {
-        try (Stream<Path> files = Files.list(data.resolve(FLOOD + "-0"))) {
+    /** The files of a partition, oldest first. */
+    private static List<Path> files(Path partition, String suffix) throws Exception {
+        try (Stream<Path> files = Files.list(partition)) {
             return files.filter(file -> file.toString().endsWith(suffix))
                     .sorted()
                     .toList();
@@ -150,7 +158,7 @@ public final class StoredData {
      */
     private static void retryEachBatch(Path data) throws Exception {
         List<ByteBuffer> segments = new ArrayList<>();
-        for (Path file : files(data, ".log")) {
+        for (Path file : files(data.resolve(FLOOD + "-0"), ".log")) {
             segments.add(ByteBuffer.wrap(Files.readAllBytes(file)));
         }
         awaitLeader();
