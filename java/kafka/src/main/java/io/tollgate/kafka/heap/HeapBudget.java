@@ -120,7 +120,8 @@ public final class HeapBudget {
                 this::wake,
                 faults);
         snapshots = new Snapshots(jvm, planner, logs, usage, stockLimit, shares, disks, space);
-        loads = new SnapshotLoads(logs, usage, shares, disks, packer, forgetter, oldProducers, cleanerBuffer::hold);
+        loads = new SnapshotLoads(
+                planner, logs, usage, shares, disks, packer, forgetter, oldProducers, cleanerBuffer::hold);
         removal = new RemovalEstimate(planner, logs, snapshots);
         tick = new Tick(
                 jvm,

@@ -78,6 +78,16 @@ public final class SplitSnapshot {
         return isSplit() ? snapshot.link().entries() : 0;
     }
 
+    /** Whether the log has no segment before this snapshot, so that no replay could rebuild it. */
+    public boolean beginsLocalLog() {
+        try {
+            return Listing.of(snapshot.path().getParent()).segments().lower(offset()) == null;
+        } catch (IOException e) {
+            // Kafka's recovery would answer this exception by deleting segments.
+            return false;
+        }
+    }
+
     /** Whether the other snapshot has the same path, number of entries and link. False for null. */
     public boolean isSameAs(SplitSnapshot other) {
         return other != null && snapshot.equals(other.snapshot);

@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
@@ -27,7 +28,9 @@ import java.util.List;
  * loading.
  *
  * <p>If the packed file is unusable, the snapshot counts as corrupt. Kafka then deletes it, loads
- * an older one, and replays the log from there.
+ * an older one, and replays the log from there. A snapshot from the remote tier is different: it
+ * never has its packed file, and nothing is there to replay. So Kafka's file is loaded alone, which
+ * at least has the open transactions.
  *
  * <p>Entries are added to the log in small <i>parts</i>, so that eviction can keep up with the
  * load.
@@ -41,6 +44,7 @@ public final class SnapshotLoads {
 
     private static final int BLOCKS_IN_PART = 32;
 
+    private final Planner planner;
     private final TrackedLogs logs;
     private final Usage usage;
     private final SnapshotShares shares;
@@ -62,6 +66,7 @@ public final class SnapshotLoads {
      * @param afterPart runs each time that a part of a snapshot was added to a log
      */
     public SnapshotLoads(
+            Planner planner,
             TrackedLogs logs,
             Usage usage,
             SnapshotShares shares,
@@ -70,6 +75,7 @@ public final class SnapshotLoads {
             Forgetter forgetter,
             OldProducers oldProducers,
             Runnable afterPart) {
+        this.planner = planner;
         this.logs = logs;
         this.usage = usage;
         this.shares = shares;
@@ -122,7 +128,8 @@ public final class SnapshotLoads {
             ProducerState state = log.state();
             boolean needsFile = snapshot.needsFile(nowMs, state.expirationMs());
             if (needsFile && !disks.foundPacked()) {
-                reportUnsupported(log, snapshot);
+                // A replay would bring all entries back, and nothing could keep them within the heap.
+                reportForgotten(log, snapshot, "its file", "this Kafka version lacks what packing needs");
                 return null;
             }
             if (!needsFile && reservations.reserveForKafka(log, snapshot.entriesInSnapshot())) {
@@ -153,14 +160,18 @@ public final class SnapshotLoads {
                 try {
                     new Chains(directory).read(snapshot, load);
                 } catch (UnusableFileException e) {
-                    AgentLog.warn(lossOf(log, e.file().toString(), e.getMessage())
-                            + " Kafka rebuilds them from an older snapshot and the log, as after damage to its own"
-                            + " file. Check that disk. The snapshot is that of offset " + snapshot.offset());
-                    throw e;
+                    if (!planner.policy().kafka().hasRemoteTier() || !snapshot.beginsLocalLog()) {
+                        AgentLog.warn(lossOf(log, e.file().toString(), e.getMessage())
+                                + " Kafka rebuilds them from an older snapshot and the log, as after damage to its own"
+                                + " file. Check that disk. The snapshot is that of offset " + snapshot.offset());
+                        throw e;
+                    }
+                    load.discard();
+                    reportForgotten(log, snapshot, e.file().toString(), e.getMessage());
                 }
             }
-            // The file was emptied while the expiration was shorter. A stock broker has loaded
-            // entries, so the log must not count as empty.
+            // The file is lost, or was emptied while the expiration was shorter. A stock broker
+            // has loaded entries in both cases, so the log must not count as empty.
             if (log.state().producers().size() == 0) {
                 log.state().producers().noteMissing(snapshot.newestPackedMs(nowMs));
             }
@@ -190,11 +201,8 @@ public final class SnapshotLoads {
                 + log.state().partition() + ": it cannot use " + file + ", because " + why + ".";
     }
 
-    /**
-     * Reports that Kafka's own file is loaded alone, as after a rollback. A replay would bring all
-     * entries back, and on this Kafka version nothing could keep them within the heap.
-     */
-    private void reportUnsupported(TrackedLog log, SplitSnapshot snapshot) {
+    /** Reports that Kafka's own file is loaded alone, as after a rollback. */
+    private void reportForgotten(TrackedLog log, SplitSnapshot snapshot, String file, String why) {
         if (!log.isOpen()) {
             if (snapshot.isSameAs(lostAtStart.get())) {
                 return;
@@ -202,7 +210,7 @@ public final class SnapshotLoads {
             lostAtStart.set(snapshot);
         }
         forgetter.addLost(snapshot.entriesOnlyPacked());
-        AgentLog.warn(lossOf(log, "its file", "this Kafka version lacks what packing needs")
+        AgentLog.warn(lossOf(log, file, why)
                 + " Kafka's own snapshot has the open transactions and the newest producers,"
                 + " and " + snapshot.entriesOnlyPacked() + " other entries are forgotten. If one of those producers"
                 + " sends a batch again, it may be stored twice. The snapshot is that of offset " + snapshot.offset());

@@ -156,6 +156,31 @@ class SnapshotsTest {
     }
 
     @Test
+    void a_snapshot_from_the_remote_tier_keeps_what_kafkas_file_has() throws IOException {
+        writeSplit();
+        long inSnapshot = disk.entriesInSnapshot();
+        Files.delete(disk.packedFile);
+        startWithRemoteTier();
+        assertEquals(inSnapshot, disk.log.entries());
+        assertTrue(disk.log.has(OPEN_ID));
+        assertEquals(ENTRIES - inSnapshot, probe().forgetter().entries());
+    }
+
+    @Test
+    void a_tiered_log_replays_its_local_segments_for_a_missing_file() throws IOException {
+        writeSplit();
+        Files.delete(disk.packedFile);
+        Files.createFile(disk.snapshot.resolveSibling("00000000000000500000.log"));
+        assertThrows(DamagedException.class, this::startWithRemoteTier);
+    }
+
+    private void startWithRemoteTier() throws IOException {
+        budget = new FakeMachine().budget();
+        budget.configure(Simulation.settings(Map.of("remote.log.storage.system.enable", "true")));
+        disk.load(budget);
+    }
+
+    @Test
     void a_damaged_file_makes_its_snapshot_corrupt() throws IOException {
         writeSplit();
         byte[] bytes = Files.readAllBytes(disk.packedFile);
