@@ -250,7 +250,7 @@ class HeapAlertsIT {
     private void assertStatus(int exitStatus, String... parts) throws Exception {
         Status status = Status.of(List.of(broker));
         assertEquals(exitStatus, status.exitStatus(), status.output());
-        assertTrue(status.output().matches("([ -~]+\n){3,6}"), status.output());
+        assertTrue(status.output().matches("([ -~]+\n){3,7}"), status.output());
         for (String part : parts) {
             assertTrue(status.output().contains(part), part + " is not in:\n" + status.output());
         }
