@@ -53,7 +53,7 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      r"free_capacity / count", "free_capacity",
      "racers_for_the_last_place_in_a_layer"),
     ("an eviction is published without its count", "filter/mod.rs",
-     r"losses = losses.plus\(", "losses.plus(",
+     r"losses = (losses.plus\(ring.keep_newest\(plan)", r"\1",
      "a_lookup_against_an_eviction"),
     ("a value is stored, whatever came in between", "engine/principal/view.rs",
      r"!self.cell.replace\(self.loaded, (Some.*)\) \{", r"loop { if self.cell.replace(&self.cell.load(), \1) { break false } } {",
