@@ -79,8 +79,8 @@ pub unsafe extern "C" fn tollgate_bloom_filter_restore(
 
 /// Does the same as tollgate_bloom_filter_restore with a file of tollgate_bloom_filter_save.
 ///
-/// If its folder lacks the file, the filter is empty. Returns TOLLGATE_STATUS_IO if the file can't be
-/// read. The file stays as it is.
+/// If its folder lacks the file, the filter is empty.
+/// Returns TOLLGATE_STATUS_IO if the file can't be read. The file stays as it is.
 #[allow(clippy::too_many_arguments, reason = "C has no closures, no slices and no results")]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_bloom_filter_restore_file(

@@ -71,8 +71,8 @@ pub unsafe extern "C" fn tollgate_key_limiter_restore(
 
 /// Does the same as tollgate_key_limiter_restore with a file that tollgate_key_limiter_save wrote.
 ///
-/// If its folder lacks the file, the limiter is empty. Returns TOLLGATE_STATUS_IO if the file can't be
-/// read. A damaged file stays as it is.
+/// If its folder lacks the file, the limiter is empty.
+/// Returns TOLLGATE_STATUS_IO if the file can't be read. A damaged file stays as it is.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_restore_file(
     config: *const tollgate_key_limiter_config,

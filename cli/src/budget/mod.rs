@@ -61,8 +61,9 @@ fn entry_bytes(heap_bytes: u64) -> u64 {
     }
 }
 
-/// The entries that fit beside the transactional IDs into the agent's `StockLimit`. That is the heap
-/// without Kafka's working memory, or at most four budgets. Each entry counts at its smallest size.
+/// The entries that fit beside the transactional IDs into the agent's `StockLimit`.
+/// That is the heap without Kafka's working memory, or at most four budgets.
+/// Each entry counts at its smallest size.
 fn whole_snapshot_entries(heap_bytes: u64, settings: Settings, transactional_id_bytes: u64) -> u64 {
     let usable_bytes = heap_bytes.saturating_sub(WORKING_BYTES).max(heap_bytes / 4);
     let limit_bytes =
@@ -119,7 +120,8 @@ pub struct Budget {
     absorbed_entries_per_hour: u64,
     /// Entries up to which Kafka's own snapshots are whole, because a stock broker might hold them.
     pub whole_snapshot_entries: u64,
-    /// Beyond that, the most that those snapshots hold after a clean stop, beside open transactions.
+    /// Beyond that, the most that those snapshots hold after a clean stop, beside open
+    /// transactions.
     pub snapshot_entries: u64,
     /// State that the agent can neither pack nor forget. The thresholds above leave it out.
     transactional_id_bytes: u64,

@@ -788,8 +788,8 @@ public final class KeyLimiter extends NativeObject {
         }
 
         /**
-         * Like {@link #restore}, from a file that {@link KeyLimiter#save} wrote. If its folder lacks
-         * the file, the limiter is empty.
+         * Like {@link #restore}, from a file that {@link KeyLimiter#save} wrote. If its folder
+         * lacks the file, the limiter is empty.
          *
          * @throws IOException names the file and says why. A damaged file stays as it is
          */

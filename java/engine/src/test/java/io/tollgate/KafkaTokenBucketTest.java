@@ -160,7 +160,8 @@ class KafkaTokenBucketTest {
                 if (waitMs < 0) {
                     assertEquals(0, oursMs, where);
                 } else {
-                    // Kafka rounds the wait. Ours is a millisecond longer if the debt would outlast that.
+                    // Kafka rounds the wait.
+                    // Ours is a millisecond longer if the debt would outlast that.
                     assertTrue(oursMs == waitMs || oursMs == waitMs + 1, where);
                     assertTrue(pair.ours.tokens(now + oursMs) >= 0, where);
                     assertTrue(pair.ours.tokens(now + oursMs - 1) < 0, where);
