@@ -7,7 +7,7 @@ use common::turns::{compare, drawn_from, key_count, take_turns, Results};
 use common::{roomy, sleep_in_other_threads, Gate, Random, STRANGERS};
 use foldhash::fast::RandomState as FastHash;
 use std::hint::black_box;
-use tollgate::{Decision, Engine, PrincipalId, Quota, Touch};
+use tollgate::{Decision, Engine, Principal, Quota, Touch};
 
 const KEY_LIMIT: u64 = 1_000;
 
@@ -15,9 +15,10 @@ const KEY_LIMIT: u64 = 1_000;
 struct Users {
     engine: Engine,
     names: Vec<String>,
-    /// Each key with the handle and the number of its principal.
-    keys: Vec<(PrincipalId, u32, u64)>,
-    exact: papaya::HashMap<(PrincipalId, u64), u64, FastHash>,
+    principals: Vec<Principal>,
+    /// Each key with the number of its principal.
+    keys: Vec<(u32, u64)>,
+    exact: papaya::HashMap<(u32, u64), u64, FastHash>,
 }
 
 impl Users {
@@ -26,27 +27,27 @@ impl Users {
         let names: Vec<_> = (0..10_000).map(|user| format!("user-{user}")).collect();
         let mut random = Random(7);
         let mut keys = Vec::new();
-        for (user, name) in (0..).zip(&names) {
-            let id = engine.intern(name, 0);
+        let principals: Vec<_> = names.iter().map(|name| engine.intern(name, 0)).collect();
+        for (user, id) in (0..).zip(&principals) {
             for _ in 0..4 {
                 let key = random.below(1 << 40);
                 assert_eq!(engine.track(id, key, 0), Decision::Admitted);
-                keys.push((id, user, key));
+                keys.push((user, key));
             }
         }
         assert_eq!(engine.totals(0).overflow_interns, 0);
         // In a loop of its own, so that papaya's entries lie side by side. Between the engine's
         // principals they would take far more cache lines and pages.
         let exact = papaya::HashMap::with_capacity_and_hasher(2 * keys.len(), FastHash::default());
-        keys.iter().for_each(|&(id, _, key)| _ = exact.pin().insert((id, key), 0));
-        Self { engine, names, keys, exact }
+        keys.iter().for_each(|&key| _ = exact.pin().insert(key, 0));
+        Self { engine, names, principals, keys, exact }
     }
 }
 
 fn by_handle() -> Results {
-    let Users { engine, keys, exact, .. } = Users::new();
-    let is_known = |(id, _, key)| engine.track(id, key, 0) == Decision::Known;
-    let is_in_map = |(id, _, key)| exact.pin().contains_key(&(id, key));
+    let Users { engine, principals, keys, exact, .. } = Users::new();
+    let is_known = |(user, key)| engine.track(&principals[user as usize], key, 0) == Decision::Known;
+    let is_in_map = |key| exact.pin().contains_key(&key);
     take_turns(
         "by_handle",
         &drawn_from(&keys),
@@ -59,12 +60,12 @@ fn by_handle() -> Results {
 
 /// The peer has one map for the names, and one for the keys.
 fn by_name() -> Results {
-    let Users { engine, names, keys, exact } = Users::new();
+    let Users { engine, names, keys, exact, .. } = Users::new();
     let ids = papaya::HashMap::with_capacity_and_hasher(2 * names.len(), FastHash::default());
-    names.iter().for_each(|name| _ = ids.pin().insert(name.clone(), engine.intern(name, 0)));
+    names.iter().zip(0..).for_each(|(name, user)| _ = ids.pin().insert(name.clone(), user));
     let is_known =
-        |(_, user, key)| engine.track(engine.intern(&names[user as usize], 0), key, 0) == Decision::Known;
-    let is_in_map = |(_, user, key)| {
+        |(user, key)| engine.track(&engine.intern(&names[user as usize], 0), key, 0) == Decision::Known;
+    let is_in_map = |(user, key)| {
         let id = *ids.pin().get(&names[user as usize]).unwrap();
         exact.pin().contains_key(&(id, key))
     };
@@ -89,7 +90,7 @@ fn at_the_limit() -> Results {
         exact.pin().insert(key, gate.now);
     }
     let is_in_map = |key| exact.pin().contains_key(&black_box(key));
-    let is_in_engine = |key| gate.engine.contains(gate.alice, black_box(key), gate.now);
+    let is_in_engine = |key| gate.engine.contains(&gate.alice, black_box(key), gate.now);
     let is_refused = |key| matches!(gate.track(black_box(key)), Decision::Throttled { .. });
     let mut results = take_turns(
         "known_at_limit",
@@ -117,7 +118,7 @@ fn login() -> Results {
     const SESSIONS: u64 = 3 * USERS;
     let engine = Gate::new(roomy().default_key_limit(Some(4))).engine;
     let ids: Vec<_> = (0..USERS).map(|user| engine.intern(&format!("user-{user}"), 0)).collect();
-    let owner = |session: u64| ids[(session % USERS) as usize];
+    let owner = |session: u64| &ids[(session % USERS) as usize];
     (0..SESSIONS)
         .for_each(|session| assert_eq!(engine.track(owner(session), session, 0), Decision::Admitted));
     let exact = papaya::HashMap::with_hasher(FastHash::default());
@@ -152,7 +153,7 @@ fn broker(sleepers: usize) -> Results {
     let engine = Gate::new(roomy().default_quota(Quota::per_hour(10_000.0, 1.0).ok())).engine;
     let ids: Vec<_> = (0..USERS).map(|user| engine.intern(&format!("user-{user}"), 0)).collect();
     let call = |key: u64| {
-        let id = ids[(key % USERS) as usize];
+        let id = &ids[(key % USERS) as usize];
         match engine.touch(id, key, 0) {
             Touch::New => engine.track_from(id, key % 7, key, 0),
             _ => Decision::Known,
@@ -179,7 +180,7 @@ fn broker_threads() -> Results {
     let keys = key_count() as u64 / 16;
     let nanoseconds = |threads: usize| {
         let engine = Gate::new(roomy().default_quota(Quota::per_hour(10.0 * keys as f64, 1.0).ok())).engine;
-        let id = engine.intern("alice", 0);
+        let id = &engine.intern("alice", 0);
         let add_keys = |thread: usize| {
             for key in thread as u64 * keys..(thread as u64 + 1) * keys {
                 if engine.touch(id, key, 0) == Touch::New {

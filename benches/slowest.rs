@@ -19,7 +19,7 @@ fn logins(keys: u64, count: u64) -> Vec<f32> {
     let held = (0..).take_while(|&key| gate.track(key) == Decision::Admitted).count() as u64;
     assert!(held > keys * 9 / 10 && gate.engine.refused_for_memory() == 1, "{held} of {keys} keys");
     let login = |key| {
-        assert!(gate.engine.forget(gate.alice, key, gate.now));
+        assert!(gate.engine.forget(&gate.alice, key, gate.now));
         let start = Instant::now();
         assert_eq!(gate.track(held + key), Decision::Admitted);
         start.elapsed().as_secs_f32() * 1e6

@@ -27,13 +27,13 @@ fn known_at(per_layer: u64) -> Results {
     // 17 bits for a key give the same false-positive rate.
     let mut parquet = sbbf_rs_safe::Filter::new(17, (LAYERS * per_layer) as usize);
     (0..LAYERS * per_layer).for_each(|key| _ = parquet.insert_hash(xxh3(key)));
-    let mut decisions = [Decision::Stale; REQUEST];
+    let mut decisions = [Decision::Known; REQUEST];
     let mut many = |keys: &[u64]| {
-        gate.engine.track_many(gate.alice, keys, gate.now, &mut decisions);
+        gate.engine.track_many(&gate.alice, keys, gate.now, &mut decisions);
         assert!(decisions.iter().all(|&decision| decision == Decision::Known));
     };
     let mut pinned = |keys: &[u64]| {
-        let mut alice = gate.engine.pin(gate.alice, gate.now);
+        let mut alice = gate.engine.pin(&gate.alice, gate.now);
         keys.iter().for_each(|&key| assert!(alice.track(black_box(key)) == Decision::Known));
     };
     let mut results = take_turns(
@@ -75,7 +75,7 @@ fn refused() -> Results {
     let admitted = (STRANGERS - 2_000..STRANGERS).filter(|&key| gate.track(key) == Decision::Admitted);
     assert_eq!(admitted.count(), 1, "lowering the quota leaves one token");
     let mut strangers: Vec<_> = (STRANGERS..STRANGERS + 1_000_000).collect();
-    strangers.retain(|&key| !gate.engine.contains(gate.alice, key, gate.now));
+    strangers.retain(|&key| !gate.engine.contains(&gate.alice, key, gate.now));
     let wrong = 1_000_000 - strangers.len();
     assert!(wrong as f64 <= RATE * 1e6 * 1.2, "{wrong} of 1,000,000 strangers are called known");
 
@@ -83,9 +83,9 @@ fn refused() -> Results {
     let is_absent = |key: &u64| !layers.iter().any(|layer| layer.contains(key));
     strangers.retain(is_absent);
     let is_refused = |key: u64| matches!(gate.track(key), Decision::Throttled { .. });
-    let mut decisions = [Decision::Stale; REQUEST];
+    let mut decisions = [Decision::Known; REQUEST];
     let mut many = |keys: &[u64]| {
-        gate.engine.track_many(gate.alice, keys, gate.now, &mut decisions);
+        gate.engine.track_many(&gate.alice, keys, gate.now, &mut decisions);
         assert!(decisions.iter().all(|decision| matches!(decision, Decision::Throttled { .. })));
     };
     take_turns(
@@ -131,8 +131,8 @@ impl Newcomers {
 
     fn at_once(&mut self) {
         let keys = self.next_request();
-        let mut decisions = [Decision::Stale; REQUEST];
-        self.gate.engine.track_many(self.gate.alice, &keys, self.gate.now, &mut decisions);
+        let mut decisions = [Decision::Known; REQUEST];
+        self.gate.engine.track_many(&self.gate.alice, &keys, self.gate.now, &mut decisions);
         black_box(&decisions);
     }
 
@@ -193,9 +193,9 @@ fn key_limit() -> Results {
     let ids: Vec<_> = (0..tenants).map(|tenant| engine.intern(&format!("tenant-{tenant}"), 0)).collect();
     // In the second period, no key is left in an exact set.
     for now in [0, PERIOD] {
-        for (first, &id) in (0..).step_by(KEYS as usize).zip(&ids) {
+        for (first, id) in (0..).step_by(KEYS as usize).zip(&ids) {
             let keys: Vec<_> = (first..first + KEYS).collect();
-            engine.track_many(id, &keys, now, &mut [Decision::Stale; KEYS as usize]);
+            engine.track_many(id, &keys, now, &mut [Decision::Known; KEYS as usize]);
         }
     }
     let before = resident_bytes();
@@ -209,9 +209,9 @@ fn key_limit() -> Results {
         let first = random.below(tenants) * KEYS;
         keys.extend((0..REQUEST).map(|_| first + random.below(KEYS)));
     }
-    let mut decisions = [Decision::Stale; REQUEST];
+    let mut decisions = [Decision::Known; REQUEST];
     let mut many = |keys: &[u64]| {
-        engine.track_many(ids[(keys[0] / KEYS) as usize], keys, PERIOD, &mut decisions);
+        engine.track_many(&ids[(keys[0] / KEYS) as usize], keys, PERIOD, &mut decisions);
         assert!(decisions.iter().all(|&decision| decision == Decision::Known));
     };
     let mut papaya = |keys: &[u64]| {

@@ -129,7 +129,7 @@ impl Config {
         self.max_throttle_ms
     }
 
-    /// Returns how many principals the engine can hold. Further names share the overflow principal.
+    /// Returns how many principals the engine can hold. The keys of further names are refused.
     #[must_use]
     pub fn max_principals(&self) -> u32 {
         self.max_principals

@@ -1,8 +1,6 @@
 //! What the engine answers about a key.
 
 /// The answer of [`Engine::track`](crate::Engine::track).
-///
-/// The first three are about the key, [`Stale`](Decision::Stale) is about the handle.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Decision {
@@ -10,18 +8,15 @@ pub enum Decision {
     Known,
     /// The key is new. One token was charged, and the key is remembered from now on.
     Admitted,
-    /// The key is new, and the quota is spent or the key limit reached. Nothing was charged or
-    /// remembered. [`Engine::refusal`](crate::Engine::refusal) tells the reason.
+    /// The key is refused, most often because it is new and a limit is reached. Nothing was charged
+    /// or remembered. [`Engine::refusal`](crate::Engine::refusal) tells the reason.
     Throttled {
         /// Milliseconds to wait before the next try, at least 1.
         retry_after_ms: u32,
     },
-    /// The handle is stale, because its principal had no call for a window and was dropped. Nothing
-    /// was decided. Intern the name again and repeat the call.
-    Stale,
 }
 
-/// Why a new key is refused. [`Engine::refusal`](crate::Engine::refusal) returns it.
+/// Why a key is refused. [`Engine::refusal`](crate::Engine::refusal) returns it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Refusal {
@@ -31,9 +26,12 @@ pub enum Refusal {
     KeyLimit = 2,
     /// The key limit has room, but the engine's memory is full. Raise `max_memory_bytes`.
     Memory = 3,
-    /// The name found no room, and shares a quota and a key limit with all such names. Raise
-    /// `max_principals`, and `max_memory_bytes` with it.
+    /// The principal is new, and the engine has no room for another. Raise `max_principals`, and
+    /// `max_memory_bytes` with it.
     Overflow = 4,
+    /// The call's time is above [`Engine::MAX_TIME_MS`](crate::Engine::MAX_TIME_MS). It is
+    /// probably negative, or in another unit.
+    Time = 5,
 }
 
 /// The answer of [`Engine::touch`](crate::Engine::touch).
@@ -44,6 +42,4 @@ pub enum Touch {
     Known,
     /// The key is new. Nothing changed.
     New,
-    /// The handle is stale: see [`Decision::Stale`].
-    Stale,
 }

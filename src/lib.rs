@@ -77,7 +77,7 @@ mod jni;
 
 pub use config::{Config, ConfigBuilder};
 pub use decision::{Decision, Refusal, Touch};
-pub use engine::{Engine, FilterSize, Pinned, PrincipalId};
+pub use engine::{Engine, FilterSize, Pinned, Principal};
 pub use error::ConfigError;
 pub use filter::{LayeredBloomFilter, LayeredBloomFilterBuilder};
 pub use key::{AsKey, Key, ToKey};

@@ -64,12 +64,10 @@ pub struct Totals {
     /// Sums over all principals. The counters include dropped ones.
     pub stats: Stats,
     /// Principals remembered now.
-    ///
-    /// The overflow principal does not count.
     pub principals: u64,
     /// Times that a principal found no room.
     ///
-    /// There was no slot or no memory for the name, so `intern` returned the overflow principal.
+    /// There was no slot or no memory for the name, so its key was refused.
     pub overflow_interns: u64,
     /// Layers that were forgotten early to stay within `max_memory_bytes`. Their keys count as new
     /// again.

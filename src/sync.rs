@@ -25,6 +25,13 @@ impl ProcessFlag {
     }
 }
 
+/// Returns a number above 0 that no earlier call in this process has returned. Relaxed, because it
+/// publishes nothing.
+pub(crate) fn next_serial() -> u64 {
+    static NEXT: std::sync::atomic::AtomicU64 = std::sync::atomic::AtomicU64::new(1);
+    NEXT.fetch_add(1, std::sync::atomic::Ordering::Relaxed)
+}
+
 #[cfg(not(tollgate_loom))]
 mod real {
     use super::{step, Arc};

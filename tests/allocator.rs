@@ -40,7 +40,7 @@ fn the_bytes_counted_for_tables_are_those_allocated() {
         for _ in 0..6 {
             now += engine.config().layer_period_ms();
             for tenant in 0..tenants {
-                let id = engine.intern(&tenant.to_string(), now);
+                let id = &engine.intern(&tenant.to_string(), now);
                 for request in 0..requests {
                     let keys: Vec<_> = keys.iter().map(|key| request * 100 + key).collect();
                     engine.track_many(id, &keys, now, &mut [Decision::Known; 100]);
@@ -73,7 +73,7 @@ fn a_stalled_reader_keeps_only_what_it_has_loaded() {
     let _alone = ALONE.lock().unwrap();
     for keys in [5, 1_000] {
         let engine = Engine::new(Config::builder().seed(1).default_key_limit(Some(keys)).build().unwrap());
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, 0), Decision::Admitted));
         let _stalled = engine.pin(alice, 0);
         let before = allocated();
@@ -99,7 +99,7 @@ fn neither_a_login_nor_a_sweep_does_more_for_each_key_of_a_larger_tenant() {
     let [small, large] = [2 << 20, 16 << 20].map(|memory| {
         let config = Config::builder().seed(1).max_principals(1).max_memory_bytes(memory);
         let engine = Engine::new(config.default_key_limit(Some(memory)).build().unwrap());
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         let keys = (0..).take_while(|&key| engine.track(alice, key, 0) == Decision::Admitted).count() as u64;
         let period = engine.config().layer_period_ms();
         let login = |key| {
@@ -123,15 +123,15 @@ fn calls_that_are_wait_free_do_not_allocate() {
     for (key_limit, keys) in [(None, 3), (None, 200), (Some(200), 200)] {
         let config = Config::builder().seed(1).default_quota(Quota::per_hour(300.0, 1.0).ok());
         let engine = Engine::new(config.default_key_limit(key_limit).build().unwrap());
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, 0), Decision::Admitted));
         assert_eq!(engine.track(alice, 0, 0), Decision::Known);
         let before = ALLOCATOR.stats().allocations;
         for _ in 0..ROUNDS {
-            assert_eq!(engine.track(engine.intern("alice", 0), keys - 1, 0), Decision::Known);
-            assert!(engine.is_live(alice) && engine.contains(alice, keys - 1, 0));
-            assert_eq!(engine.wait_ms(alice, 0, 0) > Some(0), key_limit.is_some());
-            assert!(engine.wait_ms(alice, 300 - keys as u32, 0) > Some(0));
+            assert_eq!(engine.track(&engine.intern("alice", 0), keys - 1, 0), Decision::Known);
+            assert!(engine.contains(alice, keys - 1, 0));
+            assert_eq!(engine.wait_ms(alice, 0, 0) > 0, key_limit.is_some());
+            assert!(engine.wait_ms(alice, 300 - keys as u32, 0) > 0);
         }
         // The threads of the other tests may be starting.
         let allocations = ALLOCATOR.stats().allocations - before;
@@ -156,8 +156,8 @@ fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
         // The engine must not count much more than it holds. The allocator does not see mapped
         // layers, so resident.rs checks those.
         let mut may_be_mapped = 0;
-        engine.for_each_principal(|id, _| {
-            let bytes = engine.stats(id, now).unwrap().bytes;
+        engine.for_each_principal(|principal| {
+            let bytes = engine.stats(&principal, now).bytes;
             may_be_mapped += if bytes >= 128 << 10 { bytes } else { 0 };
         });
         assert!(
@@ -167,21 +167,23 @@ fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
     };
     let check = |what: &str, now: u64| check_beside(0, what, now);
     check("empty", 0);
-    let ids: Vec<_> = (0..5_000).map(|n| engine.intern(&format!("a principal's name, {n}"), 0)).collect();
+    let principal = |n: u64| engine.intern(&format!("a principal's name, {n}"), 0);
+    (0..5_000).for_each(|n| assert_eq!(engine.track(&principal(n), 0, 0), Decision::Admitted));
     check_beside(5_000, "principals", 0);
-    for &id in &ids {
-        (0..5).for_each(|key| assert_eq!(engine.track(id, key, 0), Decision::Admitted));
+    for id in (0..5_000).map(principal) {
+        (1..5).for_each(|key| assert_eq!(engine.track(&id, key, 0), Decision::Admitted));
     }
     check("small sets", 0);
     let keys: Vec<u64> = (0..256).collect();
-    for &id in &ids[3..1_000] {
-        engine.track_many(id, &keys, 0, &mut [Decision::Known; 256]);
+    for id in (3..1_000).map(principal) {
+        engine.track_many(&id, &keys, 0, &mut [Decision::Known; 256]);
     }
     drop(keys);
     check("many keys", 0);
     for round in 0..200u64 {
+        let id = principal(round % 3);
         for pid in 0..20_000 {
-            let _ = engine.track(ids[round as usize % 3], round << 32 | pid, round * 1000);
+            let _ = engine.track(&id, round << 32 | pid, round * 1000);
         }
         if round % 20 == 19 {
             check("layers", round * 1000);
@@ -210,7 +212,8 @@ fn long_names_that_come_and_go_leave_no_memory_behind() {
             scope.spawn(move || {
                 for round in 0..ROUNDS {
                     (0..NAMES).for_each(|n| {
-                        engine.intern(&format!("{round}-{thread}-{n}"), round * ROUND_MS);
+                        let principal = engine.intern(&format!("{round}-{thread}-{n}"), round * ROUND_MS);
+                        assert_eq!(engine.track(&principal, 0, round * ROUND_MS), Decision::Admitted);
                     });
                     if together.wait().is_leader() {
                         engine.sweep((round + 1) * ROUND_MS);

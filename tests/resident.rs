@@ -55,7 +55,7 @@ impl Host {
                 keys.for_each(|key| _ = filter.insert(key));
             }
             Self::Engine(engine) => {
-                let alice = engine.intern("alice", period * PERIOD_MS);
+                let alice = &engine.intern("alice", period * PERIOD_MS);
                 keys.for_each(|key| _ = engine.track(alice, key, period * PERIOD_MS));
             }
         }

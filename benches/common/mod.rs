@@ -10,7 +10,7 @@ use std::hash::{BuildHasherDefault, Hasher};
 use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::{Arc, Barrier};
-use tollgate::{Config, ConfigBuilder, Decision, Engine, PrincipalId, Quota, Stats};
+use tollgate::{Config, ConfigBuilder, Decision, Engine, Principal, Quota, Stats};
 
 /// The false-positive rate P.
 pub const RATE: f64 = 0.001;
@@ -34,7 +34,7 @@ pub fn roomy() -> ConfigBuilder {
 /// One principal and a moment of its time.
 pub struct Gate {
     pub engine: Engine,
-    pub alice: PrincipalId,
+    pub alice: Principal,
     pub now: u64,
 }
 
@@ -71,13 +71,13 @@ impl Gate {
 
     pub fn remember(&self, pids: impl IntoIterator<Item = u64>) {
         for pid in pids {
-            assert_eq!(self.engine.remember(self.alice, pid, self.now), Decision::Known);
+            assert_eq!(self.engine.remember(&self.alice, pid, self.now), Decision::Known);
         }
     }
 
     #[inline]
     pub fn track(&self, pid: u64) -> Decision {
-        self.engine.track(self.alice, pid, self.now)
+        self.engine.track(&self.alice, pid, self.now)
     }
 
     /// Calls `track` for an ID that must be known. The ID must not be due to be recorded again,
@@ -88,7 +88,7 @@ impl Gate {
     }
 
     pub fn stats(&self) -> Stats {
-        self.engine.stats(self.alice, self.now).unwrap()
+        self.engine.stats(&self.alice, self.now)
     }
 }
 
@@ -96,7 +96,7 @@ impl Gate {
 /// a principal looks at each of them, in case it is reading the old one.
 pub fn sleep_in_other_threads(sleepers: usize) {
     let gate = Arc::new(Gate::new(roomy()));
-    sleep_after(sleepers, move || assert!(!gate.engine.contains(gate.alice, 0, gate.now)));
+    sleep_after(sleepers, move || assert!(!gate.engine.contains(&gate.alice, 0, gate.now)));
 }
 
 /// Starts threads that make one call, and then sleep until the process ends.

@@ -198,7 +198,7 @@ impl Trial {
         if now_ms - self.swept_ms >= self.period_ms.max(SWEEP_EVERY_MS) {
             self.sweep(now_ms);
         }
-        let id = self.engine.intern(name, now_ms);
+        let id = &self.engine.intern(name, now_ms);
         let was_refused = seen.refused & bit != 0;
         if is_held && !was_refused {
             // A partition knows the ID. So the engine remembers it uncharged, as with the agent.

@@ -148,7 +148,7 @@ static enum next next_line(struct reader *reader, char **line, size_t *length) {
     }
 }
 
-static uint64_t decide(const tollgate_engine *gate, uint32_t user, const struct login *login) {
+static uint64_t decide(const tollgate_engine *gate, const tollgate_principal *user, const struct login *login) {
     if (login->device_length > 0) {
         const uint64_t device = tollgate_key_of(gate, login->device, login->device_length);
         /* A password guesser brings many devices. Its address must leave tokens to the user. */
@@ -157,17 +157,19 @@ static uint64_t decide(const tollgate_engine *gate, uint32_t user, const struct 
     return tollgate_track(gate, user, login->address, login->time_ms);
 }
 
-/* Answers one login. Returns false if the user's name is not UTF-8. */
-static bool answer(const tollgate_engine *gate, const struct login *login, struct counts *counts) {
-    uint32_t user;
+/* Answers one login. Returns NULL, or what is wrong with its line. */
+static const char *answer(const tollgate_engine *gate, const struct login *login, struct counts *counts) {
+    tollgate_principal *user = NULL;
     char time[TIME_TEXT], until[TIME_TEXT];
-    /* Each line interns its user again. Only this thread sweeps, so the handle cannot go stale
-     * before it is used. */
     tollgate_status status = tollgate_intern(gate, login->user, login->user_length, login->time_ms, &user);
     if (status == TOLLGATE_STATUS_NOT_UTF8) {
-        return false;
+        return "has a user that is not UTF-8";
+    }
+    if (status == TOLLGATE_STATUS_OUT_OF_RANGE) {
+        return "has a time that is too far in the future";
     }
     uint64_t decision = status == TOLLGATE_STATUS_OK ? decide(gate, user, login) : TOLLGATE_KIND_FAULT;
+    tollgate_principal_free(user);
     format_time(login->time_ms, time);
     printf("%s %.*s %s ", time, (int)login->user_length, login->user, login->ip);
     switch (tollgate_decision_kind(decision)) {
@@ -188,7 +190,7 @@ static bool answer(const tollgate_engine *gate, const struct login *login, struc
         counts->faults++;
         puts("passed");
     }
-    return true;
+    return NULL;
 }
 
 static int guard(const tollgate_engine *gate, uint64_t sweep_ms, struct counts *counts) {
@@ -212,8 +214,8 @@ static int guard(const tollgate_engine *gate, uint64_t sweep_ms, struct counts *
         }
         struct login login;
         const char *wrong = next == LONG_LINE ? "is too long" : parse_login(line, length, &login);
-        if (wrong == NULL && !answer(gate, &login, counts)) {
-            wrong = "has a user that is not UTF-8";
+        if (wrong == NULL) {
+            wrong = answer(gate, &login, counts);
         }
         if (wrong != NULL) {
             counts->malformed++;

@@ -16,7 +16,7 @@ static uint64_t now_ms(void) {
 
 int main(void) {
     char error[512] = "";
-    uint32_t alice;
+    tollgate_principal *alice = NULL;
     tollgate_engine *gate = NULL;
     tollgate_restored restored;
     tollgate_config *config = tollgate_config_new();
@@ -41,6 +41,7 @@ int main(void) {
     if (tollgate_intern(gate, "alice", 5, now_ms(), &alice) == TOLLGATE_STATUS_OK) {
         uint64_t decision = tollgate_track(gate, alice, 4711, now_ms());
         puts(tollgate_decision_kind(decision) == TOLLGATE_KIND_KNOWN ? "known" : "new");
+        tollgate_principal_free(alice);
     }
 
     /* Services also do this every few minutes. The file is replaced completely or not at all. */

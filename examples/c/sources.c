@@ -5,7 +5,7 @@
 int main(void) {
     const uint64_t guesser = 0xcb007128, home = 0xc0000211; /* 203.0.113.40 and 192.0.2.17 */
     char error[160] = "";
-    uint32_t alice;
+    tollgate_principal *alice = NULL;
     tollgate_engine *gate = NULL;
     tollgate_config *config = tollgate_config_new();
     tollgate_config_set_default_quota(config, 10.0, 1.0, NULL, 0); /* ten new devices an hour */
@@ -31,6 +31,7 @@ int main(void) {
     for (size_t i = 0; i < count && i < 3; i++) {
         printf("source %08x: %.0f new devices\n", (unsigned)sources[i].source, sources[i].new_pids);
     }
+    tollgate_principal_free(alice);
     tollgate_engine_free(gate);
     return 0;
 }

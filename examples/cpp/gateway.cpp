@@ -56,12 +56,8 @@ void print_stats(const Gateway& gateway, const std::vector<std::unique_ptr<Worke
     std::printf("%-20s %10s %10s %10s %8s %10s %9s %9s\n", "tenant", "known", "admitted", "throttled", "live", "rate/h",
                 "tokens", "bytes");
     std::vector<std::pair<std::string, tollgate::Stats>> rows;
-    for (const auto principal : gateway.engine.principals()) {
-        const auto name = gateway.engine.try_name(principal);
-        const auto stats = gateway.engine.try_stats(principal, now);
-        if (name && stats) { // it may have been swept since it was listed
-            rows.emplace_back(*name, *stats);
-        }
+    for (const auto& principal : gateway.engine.principals()) {
+        rows.emplace_back(principal.name(), gateway.engine.stats(principal, now));
     }
     std::sort(rows.begin(), rows.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
     for (const auto& [name, stats] : rows) {

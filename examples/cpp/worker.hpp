@@ -9,6 +9,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <tollgate.hpp>
@@ -39,8 +40,8 @@ struct Connection {
     bool is_ending = false;      // is closed once `out` is sent
     std::uint32_t awaited = 0;   // the epoll events that it waits for
     std::string first_tenant;    // a balancer in front has chosen this gateway for it
-    std::string tenant;          // the last tenant; its handle saves a lookup for each line
-    tollgate::Principal principal;
+    std::string tenant;          // the last tenant; keeping its principal saves a lookup for each line
+    std::optional<tollgate::Principal> principal;
 };
 
 /// Written by one thread, read by the main thread.
@@ -195,11 +196,7 @@ private:
             connection.out += "ERR tenant is not UTF-8\n";
             return;
         }
-        auto decision = gateway_.engine.track(connection.principal, session, now);
-        if (decision.stale()) { // the tenant was idle for a window, and was dropped
-            intern(connection, tenant, now);
-            decision = gateway_.engine.track(connection.principal, session, now);
-        }
+        const auto decision = gateway_.engine.track(*connection.principal, session, now);
         track_ns.add(static_cast<std::uint64_t>(std::chrono::nanoseconds(Clock::now() - now).count()));
         calls.add(1);
         switch (decision.kind()) {
@@ -220,9 +217,7 @@ private:
             return false;
         }
         connection.principal = *principal;
-        // Do not keep the handle of the overflow principal: next time there may be room for the
-        // tenant.
-        connection.tenant = principal->is_overflow() ? std::string_view() : tenant;
+        connection.tenant = tenant;
         return true;
     }
 

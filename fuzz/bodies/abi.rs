@@ -1,4 +1,4 @@
-//! Makes random calls of the C interface with random arguments: NULL, wrong lengths, stale handles,
+//! Makes random calls of the C interface with random arguments: NULL, wrong lengths, old principals,
 //! huge values, in any order. It keeps only the rule that no library can check: a pointer that is
 //! not NULL is valid.
 
@@ -16,7 +16,7 @@ struct Caller {
     bucket: *mut tollgate_token_bucket,
     gcra: *mut tollgate_gcra,
     estimator: *mut tollgate_dispatch_estimator,
-    principal: u32,
+    principal: *mut tollgate_principal,
     error: [u8; 64],
 }
 
@@ -34,7 +34,7 @@ pub fn abi(data: &[u8]) {
         bucket: ptr::null_mut(),
         gcra: ptr::null_mut(),
         estimator: ptr::null_mut(),
-        principal: 0,
+        principal: ptr::null_mut(),
         error: [0; 64],
     };
     let mut calls = 0;
@@ -50,6 +50,7 @@ pub fn abi(data: &[u8]) {
         tollgate_token_bucket_free(caller.bucket);
         tollgate_gcra_free(caller.gcra);
         tollgate_dispatch_estimator_free(caller.estimator);
+        tollgate_principal_free(caller.principal);
         tollgate_snapshot_free(caller.snapshot);
         tollgate_engine_free(caller.engine);
         tollgate_config_free(caller.config);
@@ -65,6 +66,16 @@ impl Caller {
             2 => (self.error.as_mut_ptr().cast(), usize::from(input.byte() % 65)),
             _ => (self.error.as_mut_ptr().cast(), 64),
         }
+    }
+
+    /// The last principal, which may be of an earlier engine, or NULL from the byte `null_from` on.
+    fn principal(&self, input: &mut Input<'_>, null_from: u8) -> *const tollgate_principal {
+        if input.byte() < null_from {
+            return self.principal;
+        }
+        // The corpus has a number here.
+        input.number();
+        ptr::null()
     }
 
     /// A string: NULL with any length, or bytes with their length.
@@ -244,7 +255,7 @@ impl Caller {
 
     unsafe fn reads(&mut self, input: &mut Input<'_>) {
         let (engine, now) = (self.engine, input.some_number());
-        let id = if input.byte() < 200 { self.principal } else { input.number() as u32 };
+        let id = self.principal(input, 200);
         // SAFETY: as in call; outputs are this function's own.
         unsafe {
             match input.byte() % 6 {
@@ -258,9 +269,11 @@ impl Caller {
                     assert_eq!(listed, status);
                     let mut number = 0;
                     let ahead = now as u32;
-                    assert_eq!(tollgate_read_key_limit(engine, id, &raw mut number), status);
+                    let has_both = !engine.is_null() && !id.is_null();
+                    assert_eq!(status == OK, has_both && now <= TOLLGATE_MAX_TIME_MS);
+                    assert_eq!(tollgate_read_key_limit(engine, id, &raw mut number) == OK, has_both);
                     let reason = tollgate_refusal(engine, id, &raw const number, number, now);
-                    assert!(status == OK || reason == tollgate_reason::None);
+                    assert!(has_both || reason == tollgate_reason::None);
                     assert_eq!(tollgate_wait_ms(engine, id, ahead, now, &raw mut number), status);
                     assert_eq!(tollgate_wait_ms_from(engine, id, 224, ahead, now, &raw mut number), status);
                     assert!(count <= 64 && sources.is_sorted_by(|a, b| a.new_pids >= b.new_pids));
@@ -269,22 +282,26 @@ impl Caller {
                     let mut totals = std::mem::zeroed();
                     let status = tollgate_read_totals(engine, now, &raw mut totals);
                     let mut calls = 0;
-                    assert_eq!(tollgate_read_ignored_sources(engine, &raw mut calls), status);
-                    assert_eq!(status == OK, !engine.is_null());
+                    assert_eq!(
+                        tollgate_read_ignored_sources(engine, &raw mut calls) == OK,
+                        !engine.is_null()
+                    );
+                    assert_eq!(status == OK, !engine.is_null() && now <= TOLLGATE_MAX_TIME_MS);
                 }
                 2 => {
-                    let mut handles = [0; 8];
+                    let mut handles = [ptr::null_mut(); 8];
                     let (mut count, capacity) = (0, usize::from(input.byte() % 9));
                     let status =
                         tollgate_list_principals(engine, handles.as_mut_ptr(), capacity, &raw mut count);
-                    for &handle in handles.iter().take(count.min(capacity)) {
-                        assert!(status == OK && tollgate_is_live(engine, handle));
+                    for (index, handle) in handles.into_iter().enumerate() {
+                        assert_eq!(!handle.is_null(), status == OK && index < count && count <= capacity);
+                        tollgate_principal_free(handle);
                     }
                 }
                 3 => {
                     let (name, capacity) = self.error(input);
                     let mut length = 0;
-                    tollgate_principal_name(engine, id, name, capacity, &raw mut length);
+                    tollgate_principal_name(id, name, capacity, &raw mut length);
                 }
                 4 => {
                     let mut size = std::mem::zeroed();
@@ -302,7 +319,7 @@ impl Caller {
 
     unsafe fn decides(&mut self, input: &mut Input<'_>) {
         let (engine, now, pid) = (self.engine, input.some_number(), input.some_number());
-        let id = if input.byte() < 240 { self.principal } else { input.number() as u32 };
+        let id = self.principal(input, 240);
         // SAFETY: as in call.
         unsafe {
             let byte = input.byte();
@@ -313,14 +330,17 @@ impl Caller {
                     let before = self.principal;
                     let status = tollgate_intern(engine, name, length, now, &raw mut self.principal);
                     assert!(status == OK || self.principal == before, "written though it failed");
+                    if status == OK {
+                        tollgate_principal_free(before);
+                    }
                 }
                 1 => {
                     let known = tollgate_touch(engine, id, pid, now) & 0xff;
-                    assert!([0, 3, 4, 255].contains(&known), "{known}");
+                    assert!([0, 4, 255].contains(&known), "{known}");
                 }
                 2 => {
                     let known = tollgate_remember(engine, id, pid, now) & 0xff;
-                    assert!([0, 3, 255].contains(&known), "{known}");
+                    assert!([0, 2, 255].contains(&known), "{known}");
                 }
                 3 if byte >= 128 => self.decides_many(input, id, pid, now),
                 3 => {
@@ -335,15 +355,21 @@ impl Caller {
                     };
                     let (kind, wait) = (decision & 0xff, decision >> 32);
                     assert_eq!(kind == 2, wait > 0, "{decision:#x}");
-                    assert_eq!(kind == 255, engine.is_null(), "{decision:#x}");
-                    assert!(kind <= 3 || kind == 255, "{decision:#x}");
+                    assert_eq!(kind == 255, engine.is_null() || id.is_null(), "{decision:#x}");
+                    assert!(kind <= 2 || kind == 255, "{decision:#x}");
                 }
             }
         }
     }
 
     /// Keys and decisions lie anywhere in one array, so they may be apart, the same, or overlap.
-    unsafe fn decides_many(&mut self, input: &mut Input<'_>, id: u32, first_key: u64, now: u64) {
+    unsafe fn decides_many(
+        &mut self,
+        input: &mut Input<'_>,
+        id: *const tollgate_principal,
+        first_key: u64,
+        now: u64,
+    ) {
         let mut words: Vec<u64> = (0..512).map(|n| first_key.wrapping_add(n)).collect();
         let count = usize::from(input.byte());
         let keys_at = usize::from(input.byte());
@@ -361,10 +387,10 @@ impl Caller {
             }
         };
         let overlap = (1..count).contains(&keys_at.abs_diff(decisions_at));
-        assert_eq!(status == OK, !self.engine.is_null() && !overlap);
+        assert_eq!(status == OK, !self.engine.is_null() && !id.is_null() && !overlap);
         for decision in &words[decisions_at..][..count] {
             let kind = decision & 0xff;
-            assert!(if status == OK { kind <= 3 } else { kind == 255 }, "{decision:#x}");
+            assert!(if status == OK { kind <= 2 } else { kind == 255 }, "{decision:#x}");
         }
     }
 

@@ -29,9 +29,9 @@ fn use_it<E>(restored: Result<(Engine, tollgate::Restored), E>, now: u64) -> boo
     assert!(totals.principals >= kept.principals && totals.principals <= 100);
     assert!(totals.memory_bytes <= 1 << 20);
     let mut names = Vec::new();
-    engine.for_each_principal(|id, name| names.push((id, name.to_owned())));
-    for (id, name) in names {
-        assert_eq!(engine.intern(&name, now), id);
+    engine.for_each_principal(|principal| names.push(principal));
+    for id in &names {
+        assert!(engine.stats(&engine.intern(id.name(), now), now).bytes > 0);
         for pid in 0..70 {
             let decision = engine.track(id, pid, now);
             let known = engine.contains(id, pid, now);

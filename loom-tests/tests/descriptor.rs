@@ -3,15 +3,15 @@
 
 use loom::sync::Arc;
 use tollgate::Decision::{self, Admitted, Known};
-use tollgate::{Engine, PrincipalId, Touch};
+use tollgate::{Engine, Principal};
 use tollgate_loom_tests::{config, explore, quota, race, PERIOD, WINDOW};
 
 /// An engine and its only principal.
-struct Model(Engine, PrincipalId);
+struct Model(Engine, Principal);
 
 impl Model {
     fn track(&self, key: u64) -> Decision {
-        self.0.track(self.1, key, 0)
+        self.0.track(&self.1, key, 0)
     }
 
     /// Replaces the value, and changes nothing else.
@@ -23,17 +23,17 @@ impl Model {
     fn check_two_keys(&self, decisions: [[Decision; 2]; 2]) {
         let admitted = decisions.as_flattened().iter().filter(|&&decision| decision == Admitted);
         assert_eq!(admitted.count(), 2, "{decisions:?}");
-        let stats = self.0.stats(self.1, 0).unwrap();
+        let stats = self.0.stats(&self.1, 0);
         assert_eq!((stats.admitted, stats.live_pids, stats.tokens), (5, 5, 3.0));
-        assert!(self.0.contains(self.1, 7, 0) && self.0.contains(self.1, 8, 0));
+        assert!(self.0.contains(&self.1, 7, 0) && self.0.contains(&self.1, 8, 0));
     }
 }
 
 /// The exact set holds two keys. The third goes to a layer. A table has room for six.
 fn model(key_limit: Option<u64>) -> Arc<Model> {
     let engine = Engine::new(config(1).default_quota(quota(8)).default_key_limit(key_limit).build().unwrap());
-    let id = engine.intern("alice", 0);
-    (1..4).for_each(|key| assert_eq!(engine.track(id, key, 0), Admitted));
+    let id = engine.place("alice", 0).unwrap();
+    (1..4).for_each(|key| assert_eq!(engine.track(&id, key, 0), Admitted));
     Arc::new(Model(engine, id))
 }
 
@@ -76,7 +76,7 @@ fn new_keys_against_a_swap() {
 fn a_new_key_against_one_with_a_source() {
     race_for_two_keys([
         |model| [model.track(7), Known],
-        |model| [model.0.track_from(model.1, 5, 8, 0), Known],
+        |model| [model.0.track_from(&model.1, 5, 8, 0), Known],
     ]);
 }
 
@@ -113,8 +113,8 @@ fn a_slow_key_against_a_sweep() {
 #[test]
 fn a_key_whose_end_was_seen_is_not_known() {
     explore(2, || {
-        let is_revived = |model: &Model| !model.0.contains(model.1, 3, 0) && model.track(3) == Known;
-        let answers = race(&model(Some(20)), [|model| model.0.forget(model.1, 3, 0), is_revived]);
+        let is_revived = |model: &Model| !model.0.contains(&model.1, 3, 0) && model.track(3) == Known;
+        let answers = race(&model(Some(20)), [|model| model.0.forget(&model.1, 3, 0), is_revived]);
         assert_eq!(answers, [true, false]);
     });
 }
@@ -124,21 +124,21 @@ fn a_key_whose_end_was_seen_is_not_known() {
 fn a_key_is_not_refused_beside_its_own_end() {
     explore(2, || {
         let passes = |model: &Model| matches!(model.track(3), Known | Admitted);
-        assert_eq!(race(&model(Some(3)), [passes, |model| model.0.forget(model.1, 3, 0)]), [true, true]);
+        assert_eq!(race(&model(Some(3)), [passes, |model| model.0.forget(&model.1, 3, 0)]), [true, true]);
     });
 }
 
 /// A table with the keys 1 to 3, of which the last has begun the second period. The others are due.
 fn model_with_due_keys() -> Arc<Model> {
     let model = model(Some(3));
-    assert_eq!(model.0.track(model.1, 3, PERIOD), Known);
+    assert_eq!(model.0.track(&model.1, 3, PERIOD), Known);
     model
 }
 
 /// The keys that are live, and their count, once the first period has expired.
 fn renewed(model: &Model) -> ([bool; 3], u64) {
-    let are_live = [1, 2, 3].map(|key| model.0.contains(model.1, key, WINDOW));
-    (are_live, model.0.stats(model.1, WINDOW).unwrap().live_pids)
+    let are_live = [1, 2, 3].map(|key| model.0.contains(&model.1, key, WINDOW));
+    (are_live, model.0.stats(&model.1, WINDOW).live_pids)
 }
 
 /// A thread may be stopped before it has written its key. Another one must not move it again.
@@ -156,8 +156,12 @@ fn racers_on_one_renewed_key() {
 fn renewed_keys_against_an_end() {
     explore(2, || {
         let model = model_with_due_keys();
-        let renew = |model: &Model| model.track(2) == Known && model.0.touch(model.1, 1, 0) != Touch::Stale;
-        assert_eq!(race(&model, [renew, |model| model.0.forget(model.1, 1, 0)]), [true; 2]);
+        let renew = |model: &Model| {
+            let is_known = model.track(2) == Known;
+            _ = model.0.touch(&model.1, 1, 0);
+            is_known
+        };
+        assert_eq!(race(&model, [renew, |model| model.0.forget(&model.1, 1, 0)]), [true; 2]);
         assert_eq!(renewed(&model), ([false, true, true], 2));
     });
 }
@@ -169,7 +173,7 @@ fn a_renewed_key_against_a_swap() {
         let model = model_with_due_keys();
         let swap_and_renew = |model: &Model| {
             model.swap();
-            model.0.track_many(model.1, &[2, 2], 0, &mut [Known; 2]);
+            model.0.track_many(&model.1, &[2, 2], 0, &mut [Known; 2]);
         };
         race(&model, [|model| _ = model.track(1), swap_and_renew]);
         assert_eq!(renewed(&model), ([true; 3], 3));
@@ -182,7 +186,7 @@ fn a_renewal_against_a_new_key_for_its_place() {
     explore(2, || {
         let model = model_with_due_keys();
         assert_eq!(model.track(2), Known);
-        let [old, new] = race(&model, [|model| model.track(1), |model| model.0.track(model.1, 7, WINDOW)]);
+        let [old, new] = race(&model, [|model| model.track(1), |model| model.0.track(&model.1, 7, WINDOW)]);
         assert_ne!(matches!(old, Known | Admitted), new == Admitted, "{old:?}, {new:?}");
         assert_eq!(renewed(&model).1, 3);
     });
@@ -192,7 +196,7 @@ fn a_renewal_against_a_new_key_for_its_place() {
 #[test]
 fn a_renewed_key_counts_once_at_any_moment() {
     explore(2, || {
-        let count = |model: &Model| assert_eq!(model.0.stats(model.1, PERIOD).unwrap().live_pids, 3);
+        let count = |model: &Model| assert_eq!(model.0.stats(&model.1, PERIOD).live_pids, 3);
         race(&model_with_due_keys(), [count, |model| _ = model.track(1)]);
     });
 }
@@ -201,10 +205,10 @@ fn a_renewed_key_counts_once_at_any_moment() {
 #[test]
 fn a_key_is_not_refused_beside_its_end_in_a_later_value() {
     explore(2, || {
-        let passes = |model: &Model| model.0.refusal(model.1, None, 3, 0).is_none();
+        let passes = |model: &Model| model.0.refusal(&model.1, None, 3, 0).is_none();
         let swap_and_forget = |model: &Model| {
             model.swap();
-            model.0.forget(model.1, 3, 0)
+            model.0.forget(&model.1, 3, 0)
         };
         assert_eq!(race(&model(Some(3)), [swap_and_forget, passes]), [true, true]);
     });

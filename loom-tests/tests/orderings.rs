@@ -3,34 +3,34 @@
 #![cfg(all(tollgate_loom, not(tollgate_shuttle)))]
 
 use loom::sync::Arc;
-use tollgate::Decision::{self, Admitted, Known, Stale};
-use tollgate::{Engine, Limiter, PrincipalId, Stats, Touch};
+use tollgate::Decision::{self, Admitted, Known};
+use tollgate::{Engine, Limiter, Principal, Stats, Touch};
 use tollgate_loom_tests::{config, explore, quota, race, PERIOD, WINDOW};
 
 /// An engine and its only principal.
-struct Model(Engine, PrincipalId);
+struct Model(Engine, Principal);
 
 impl Model {
     fn track(&self, pid: u64, now_ms: u64) -> Decision {
-        self.0.track(self.1, pid, now_ms)
+        self.0.track(&self.1, pid, now_ms)
     }
 
     fn track_many(&self, pids: [u64; 2]) -> [Decision; 2] {
-        let mut decisions = [Stale; 2];
-        self.0.track_many(self.1, &pids, 0, &mut decisions);
+        let mut decisions = [Known; 2];
+        self.0.track_many(&self.1, &pids, 0, &mut decisions);
         decisions
     }
 
     fn touch(&self, pid: u64, now_ms: u64) -> Touch {
-        self.0.touch(self.1, pid, now_ms)
+        self.0.touch(&self.1, pid, now_ms)
     }
 
     fn contains(&self, pid: u64, now_ms: u64) -> bool {
-        self.0.contains(self.1, pid, now_ms)
+        self.0.contains(&self.1, pid, now_ms)
     }
 
     fn stats(&self, now_ms: u64) -> Stats {
-        self.0.stats(self.1, now_ms).unwrap()
+        self.0.stats(&self.1, now_ms)
     }
 
     fn retire(&self, now_ms: u64) -> bool {
@@ -42,9 +42,9 @@ impl Model {
 /// each takes a swap. descriptor.rs has the other way.
 fn model(tokens: u32, pids: std::ops::Range<u64>) -> Arc<Model> {
     let engine =
-        Engine::new(config(1).limiter(Limiter::Windowed).default_quota(quota(tokens)).build().unwrap());
-    let id = engine.intern("alice", 0);
-    pids.for_each(|pid| assert_eq!(engine.track(id, pid, 0), Admitted));
+        Engine::new(config(2).limiter(Limiter::Windowed).default_quota(quota(tokens)).build().unwrap());
+    let id = engine.place("alice", 0).unwrap();
+    pids.for_each(|pid| assert_eq!(engine.track(&id, pid, 0), Admitted));
     Arc::new(Model(engine, id))
 }
 
@@ -163,8 +163,8 @@ fn two_calls_move_one_id_and_it_counts_once() {
 fn model_with_table(limiter: Limiter, pids: std::ops::Range<u64>) -> Arc<Model> {
     let config = config(1).limiter(limiter).default_quota(quota(100));
     let engine = Engine::new(config.default_key_limit(Some(20)).build().unwrap());
-    let id = engine.intern("alice", 0);
-    pids.for_each(|pid| assert_eq!(engine.track(id, pid, 0), Admitted));
+    let id = engine.place("alice", 0).unwrap();
+    pids.for_each(|pid| assert_eq!(engine.track(&id, pid, 0), Admitted));
     Arc::new(Model(engine, id))
 }
 
@@ -204,7 +204,7 @@ fn an_end_against_a_rebuild() {
     explore(2, || {
         let model = model_with_table(Limiter::TokenBucket, 1..7);
         let answers =
-            race(&model, [|model| model.0.forget(model.1, 5, 0), |model| model.track(9, 0) == Admitted]);
+            race(&model, [|model| model.0.forget(&model.1, 5, 0), |model| model.track(9, 0) == Admitted]);
         assert_eq!(answers, [true, true]);
         assert!(!model.contains(5, 0) && model.contains(9, 0));
     });
@@ -216,7 +216,7 @@ fn a_late_write_revives_no_id_that_has_ended() {
     explore(2, || {
         let model = model_with_table(Limiter::Windowed, 1..4);
         let forget = |model: &Model| {
-            let has_ended = model.0.forget(model.1, 7, 0);
+            let has_ended = model.0.forget(&model.1, 7, 0);
             // The next value no longer names the end.
             assert_eq!(model.track(8, 0), Admitted);
             has_ended
@@ -236,7 +236,7 @@ fn a_call_in_time_against_a_change_of_clock() {
     const TODAY: u64 = 1_000 * MINUTE;
     explore(3, || {
         let engine = Engine::new(config(1).window_ms(60 * MINUTE).build().unwrap());
-        let id = engine.intern("alice", TODAY);
+        let id = engine.place("alice", TODAY).unwrap();
         let model = Arc::new(Model(engine, id));
         assert_eq!(model.track(7, TODAY), Admitted);
         (0..5).for_each(|minute| assert_eq!(model.track(7, minute * MINUTE), Known));
@@ -261,10 +261,8 @@ fn an_admission_against_a_sweep() {
             &model,
             [|model| Idle::Called(model.track(7, WINDOW)), |model| Idle::Retired(model.retire(WINDOW))],
         ) {
-            // The ID must not be admitted into a principal that is gone, and no call may be refused
-            // without need.
-            [Idle::Called(Admitted), Idle::Retired(false)] => assert_eq!(model.stats(WINDOW).admitted, 1),
-            [Idle::Called(Stale), Idle::Retired(true)] => {}
+            // The ID must not be admitted into a principal that is gone.
+            [Idle::Called(Admitted), Idle::Retired(_)] => assert_eq!(model.stats(WINDOW).admitted, 1),
             [Idle::Called(decision), Idle::Retired(retired)] => panic!("{decision:?}, retired {retired}"),
             _ => unreachable!(),
         }
@@ -285,7 +283,11 @@ fn a_known_id_against_a_sweep() {
             ],
         ) {
             [Idle::Called(one), Idle::Called(other), Idle::Retired(true)] => {
-                assert_eq!([one, other], [Stale, Stale]);
+                // Both calls create the principal anew, and one may find both slots taken.
+                assert!(
+                    admitted(&[one, other]) <= 1
+                        && model.contains(7, WINDOW) == (admitted(&[one, other]) == 1)
+                );
             }
             [Idle::Called(one), Idle::Called(other), Idle::Retired(false)] => {
                 assert!(
@@ -307,8 +309,7 @@ fn a_re_record_against_a_sweep() {
             &model,
             [|model| Idle::Touched(model.touch(7, WINDOW - 1)), |model| Idle::Retired(model.retire(WINDOW))],
         ) {
-            [Idle::Touched(Touch::Known), Idle::Retired(false)]
-            | [Idle::Touched(Touch::Stale), Idle::Retired(true)] => {}
+            [Idle::Touched(Touch::Known), Idle::Retired(false)] => {}
             // The sweep's time came first, and by that time the ID has expired.
             [Idle::Touched(Touch::New), Idle::Retired(_)] => assert!(!model.contains(7, WINDOW)),
             [Idle::Touched(touch), Idle::Retired(retired)] => panic!("{touch:?}, retired {retired}"),

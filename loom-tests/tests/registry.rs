@@ -3,8 +3,8 @@
 
 use loom::sync::Arc;
 use loom::thread;
-use tollgate::Decision::{self, Admitted, Known, Stale};
-use tollgate::{ConfigBuilder, Engine, PrincipalId};
+use tollgate::Decision::{self, Admitted, Known};
+use tollgate::{ConfigBuilder, Engine, Stats};
 use tollgate_loom_tests::{config, explore, quota, WINDOW};
 
 fn engine(builder: ConfigBuilder) -> Arc<Engine> {
@@ -23,8 +23,17 @@ fn race<T: 'static, const N: usize>(engine: &Arc<Engine>, racers: [Racer<T>; N])
         .map(|thread| thread.join().unwrap())
 }
 
-fn tokens(engine: &Engine, id: PrincipalId, now_ms: u64) -> f64 {
-    engine.stats(id, now_ms).unwrap().tokens
+/// Gives a name a place, and returns whether there was room.
+fn place(engine: &Engine, name: &str, now_ms: u64) -> bool {
+    engine.place(name, now_ms).is_some()
+}
+
+fn track(engine: &Engine, name: &str, key: u64, now_ms: u64) -> Decision {
+    engine.track(&engine.intern(name, now_ms), key, now_ms)
+}
+
+fn stats(engine: &Engine, name: &str, now_ms: u64) -> Stats {
+    engine.stats(&engine.intern(name, now_ms), now_ms)
 }
 
 /// A caller has the handle of a principal that is swept away, and another name takes its only slot.
@@ -32,28 +41,24 @@ fn tokens(engine: &Engine, id: PrincipalId, now_ms: u64) -> f64 {
 fn a_stale_handle_never_reaches_the_slots_next_tenant() {
     explore(3, || {
         let engine = engine(config(1).default_quota(quota(4)));
-        let alice = engine.intern("alice", 0);
-        let [(decision, _), (answer, bob)] = race(
+        let alice = engine.place("alice", 0).unwrap();
+        let decisions = race(
             &engine,
             [
-                Box::new(move |engine| (engine.track(alice, 8, WINDOW), alice)),
-                Box::new(move |engine| {
+                Box::new(move |engine| engine.track(&alice, 8, WINDOW)),
+                Box::new(|engine| {
                     engine.sweep(WINDOW);
-                    let bob = engine.intern("bob", WINDOW);
-                    (engine.track(bob, 7, WINDOW), bob)
+                    track(engine, "bob", 7, WINDOW)
                 }),
             ],
         );
-        assert_eq!(answer, Admitted);
-        let stayed = bob == PrincipalId::OVERFLOW;
-        assert_eq!(decision, if stayed { Admitted } else { Stale });
         // Each principal has what was answered in its name, and nothing else.
-        let stats = engine.stats(bob, WINDOW).unwrap();
-        assert_eq!((stats.admitted, stats.tokens), (1, 3.0));
-        assert!(engine.contains(bob, 7, WINDOW) && !engine.contains(bob, 8, WINDOW));
-        assert_eq!(engine.contains(alice, 8, WINDOW), stayed);
-        assert_eq!(engine.stats(alice, WINDOW).map(|stats| stats.admitted), stayed.then_some(1));
-        assert_eq!(engine.totals(WINDOW).principals, 1);
+        for ((name, key), decision) in [("alice", 8), ("bob", 7)].into_iter().zip(decisions) {
+            let principal = engine.intern(name, WINDOW);
+            assert_eq!(engine.stats(&principal, WINDOW).admitted, u64::from(decision == Admitted));
+            assert_eq!(engine.contains(&principal, key, WINDOW), decision == Admitted);
+        }
+        assert_eq!(decisions.iter().filter(|&&decision| decision == Admitted).count(), 1);
     });
 }
 
@@ -61,7 +66,7 @@ fn a_stale_handle_never_reaches_the_slots_next_tenant() {
 fn totals_stay_while_a_principal_is_dropped() {
     explore(3, || {
         let engine = engine(config(1));
-        assert_eq!(engine.track(engine.intern("alice", 0), 7, 0), Admitted);
+        assert_eq!(track(&engine, "alice", 7, 0), Admitted);
         assert_eq!(engine.totals(0).stats.admitted, 1);
         let admitted = race(
             &engine,
@@ -79,18 +84,12 @@ fn totals_stay_while_a_principal_is_dropped() {
 fn two_callers_intern_one_name() {
     explore(3, || {
         let engine = engine(config(2).default_quota(quota(4)));
-        let call = |engine: &Engine| {
-            let alice = engine.intern("alice", 0);
-            (alice, engine.track(alice, 7, 0))
-        };
-        let [(one, first), (other, second)] = race(&engine, [Box::new(call), Box::new(call)]);
-        assert_eq!(one, other);
-        assert!([(Admitted, Known), (Known, Admitted)].contains(&(first, second)), "{first:?}, {second:?}");
-        assert_eq!(tokens(&engine, one, 0), 3.0);
+        let call = |engine: &Engine| track(engine, "alice", 7, 0);
+        let decisions = race(&engine, [Box::new(call), Box::new(call)]);
+        assert!([[Admitted, Known], [Known, Admitted]].contains(&decisions), "{decisions:?}");
+        assert_eq!(stats(&engine, "alice", 0).tokens, 3.0);
         // The slot of the thread that lost is free again.
-        let bob = engine.intern("bob", 0);
-        assert!(bob != PrincipalId::OVERFLOW && bob != one);
-        assert_eq!(engine.track(bob, 7, 0), Admitted);
+        assert_eq!(track(&engine, "bob", 7, 0), Admitted);
         assert_eq!(engine.totals(0).principals, 2);
     });
 }
@@ -98,8 +97,7 @@ fn two_callers_intern_one_name() {
 /// Sweeps all names away. Then each of the two slots must take exactly one.
 fn both_slots_come_free(engine: &Engine) {
     engine.sweep(9 * WINDOW);
-    let ids = ["x", "y", "z"].map(|name| engine.intern(name, 9 * WINDOW));
-    assert_eq!(ids.map(|id| engine.name(id)), ["x", "y", ""].map(|name| Some(name.into())));
+    assert_eq!(["x", "y", "z"].map(|name| place(engine, name, 9 * WINDOW)), [true, true, false]);
 }
 
 /// One thread empties a slot and another one fills it. The other slot is in use.
@@ -107,24 +105,19 @@ fn both_slots_come_free(engine: &Engine) {
 fn a_slot_goes_from_sweep_to_intern_whole() {
     explore(3, || {
         let engine = engine(config(2));
-        engine.intern("alice", 0);
-        let carol = engine.intern("carol", WINDOW);
-        let [_, (bob, decision)] = race(
+        assert!(place(&engine, "alice", 0) && place(&engine, "carol", WINDOW));
+        let [_, decision] = race(
             &engine,
             [
                 Box::new(|engine| {
                     engine.sweep(WINDOW);
-                    (PrincipalId::OVERFLOW, Known)
+                    Known
                 }),
-                Box::new(|engine| {
-                    let bob = engine.intern("bob", WINDOW);
-                    (bob, engine.track(bob, 7, WINDOW))
-                }),
+                Box::new(|engine| track(engine, "bob", 7, WINDOW)),
             ],
         );
-        assert_eq!(decision, Admitted);
-        assert!(engine.is_live(carol) && engine.contains(bob, 7, WINDOW));
-        assert_eq!(engine.intern("bob", WINDOW) == bob, bob != PrincipalId::OVERFLOW);
+        assert!(stats(&engine, "carol", WINDOW).bytes > 0);
+        assert_eq!(stats(&engine, "bob", WINDOW).live_pids, u64::from(decision == Admitted));
         both_slots_come_free(&engine);
     });
 }
@@ -134,21 +127,19 @@ fn a_slot_goes_from_sweep_to_intern_whole() {
 fn a_losers_slot_is_empty_before_it_is_free() {
     explore(3, || {
         let engine = engine(config(2));
-        let [alice, bob] = race(
+        let [_, has_bob] = race(
             &engine,
             [
-                Box::new(|engine| engine.intern("alice", 0)),
-                Box::new(|engine| {
-                    engine.intern("alice", 0);
-                    engine.intern("bob", 0)
-                }),
+                Box::new(|engine| place(engine, "alice", 0)),
+                Box::new(|engine| place(engine, "alice", 0) && place(engine, "bob", 0)),
             ],
         );
-        assert!(engine.is_live(alice) && engine.is_live(bob));
+        assert!(stats(&engine, "alice", 0).bytes > 0);
+        assert_eq!(stats(&engine, "bob", 0).bytes > 0, has_bob);
     });
 }
 
-/// Time jumps while two threads intern a name. If a sweep took the loser's principal, both would
+/// Time jumps while two threads create a name. If a sweep took the loser's principal, both would
 /// free its slot.
 #[test]
 fn no_sweep_comes_before_the_name() {
@@ -157,14 +148,14 @@ fn no_sweep_comes_before_the_name() {
         race(
             &engine,
             [
-                Box::new(|engine| _ = engine.intern("alice", 0)),
+                Box::new(|engine| _ = place(engine, "alice", 0)),
                 Box::new(|engine| {
-                    engine.intern("alice", 0);
+                    place(engine, "alice", 0);
                     engine.sweep(WINDOW);
                 }),
             ],
         );
-        assert_eq!(engine.track(engine.intern("alice", WINDOW), 7, WINDOW), Admitted);
+        assert_eq!(track(&engine, "alice", 7, WINDOW), Admitted);
         both_slots_come_free(&engine);
     });
 }
@@ -176,14 +167,11 @@ fn a_quota_set_while_its_name_is_interned_holds() {
         race(
             &engine,
             [
-                Box::new(|engine| {
-                    engine.intern("alice", 0);
-                }),
+                Box::new(|engine| _ = place(engine, "alice", 0)),
                 Box::new(|engine| engine.set_quota("alice", quota(2), 0).unwrap()),
             ],
         );
-        let alice = engine.intern("alice", 0);
-        assert_eq!(tokens(&engine, alice, 0), 2.0);
+        assert_eq!(stats(&engine, "alice", 0).tokens, 2.0);
     });
 }
 
@@ -192,27 +180,22 @@ fn a_quota_set_while_its_name_is_interned_holds() {
 #[test]
 fn a_quota_set_before_a_name_is_found_holds() {
     explore(3, || {
-        let engine = engine(config(1).default_quota(quota(4)));
+        let engine = engine(config(2).default_quota(quota(4)));
         let [_, decisions] = race(
             &engine,
             [
                 Box::new(|engine| {
-                    engine.intern("alice", 0);
+                    place(engine, "alice", 0);
                     [Known; 2]
                 }),
                 Box::new(|engine| {
-                    engine.set_quota("alice", quota(1), 0).unwrap();
-                    let alice = engine.intern("alice", 0);
-                    [engine.track(alice, 7, 0), engine.track(alice, 8, 0)]
+                    engine.set_default_quota(quota(1), 0);
+                    [track(engine, "alice", 7, 0), track(engine, "alice", 8, 0)]
                 }),
             ],
         );
-        // There is one slot. A thread that loses the race for it may get the overflow principal,
-        // under the default quota.
-        if engine.totals(0).overflow_interns == 0 {
-            assert_eq!(decisions[0], Admitted);
-            assert!(matches!(decisions[1], Decision::Throttled { .. }), "{decisions:?}");
-        }
+        assert!(matches!(decisions, [Admitted, Decision::Throttled { .. }]), "{decisions:?}");
+        assert_eq!(stats(&engine, "alice", 0).throttled, 1);
     });
 }
 
@@ -224,14 +207,11 @@ fn a_quota_cleared_while_its_name_is_interned_is_gone() {
         race(
             &engine,
             [
-                Box::new(|engine| {
-                    engine.intern("alice", 0);
-                }),
+                Box::new(|engine| _ = place(engine, "alice", 0)),
                 Box::new(|engine| engine.clear_quota("alice", 0)),
             ],
         );
-        let alice = engine.intern("alice", 0);
-        assert_eq!(engine.stats(alice, 0).unwrap().quota_per_hour, quota(4).unwrap().rate_per_hour());
+        assert_eq!(stats(&engine, "alice", 0).quota_per_hour, quota(4).unwrap().rate_per_hour());
     });
 }
 
@@ -240,21 +220,17 @@ fn a_quota_cleared_while_its_name_is_interned_is_gone() {
 fn of_two_quotas_set_at_once_the_stored_one_holds() {
     for before in [3, 4] {
         explore(3, move || {
-            let engine = engine(config(2));
-            engine.set_quota("alice", quota(before), 0).unwrap();
-            let alice = engine.intern("alice", 0);
+            let engine = engine(config(2).default_quota(quota(before)));
+            assert!(place(&engine, "alice", 0));
             race(
                 &engine,
                 [
-                    Box::new(|engine| engine.set_quota("alice", quota(2), 0).unwrap()),
-                    Box::new(|engine| engine.set_quota("alice", quota(3), 0).unwrap()),
+                    Box::new(|engine| engine.set_default_quota(quota(2), 0)),
+                    Box::new(|engine| engine.set_default_quota(quota(3), 0)),
                 ],
             );
-            let in_force = engine.stats(alice, 0).unwrap().quota_per_hour;
             // A new principal gets the quota that is stored.
-            assert_eq!(engine.sweep(3 * WINDOW).principals, 1);
-            let anew = engine.intern("alice", 3 * WINDOW);
-            assert_eq!(engine.stats(anew, 3 * WINDOW).unwrap().quota_per_hour, in_force);
+            assert_eq!(stats(&engine, "alice", 0).quota_per_hour, stats(&engine, "bob", 0).quota_per_hour);
         });
     }
 }
@@ -264,8 +240,7 @@ fn of_two_quotas_set_at_once_the_stored_one_holds() {
 fn a_quota_set_while_the_default_is_followed_holds() {
     explore(3, || {
         let engine = engine(config(1).default_quota(quota(4)));
-        let alice = engine.intern("alice", 0);
-        assert_eq!(engine.track(alice, 7, 0), Admitted);
+        assert_eq!(track(&engine, "alice", 7, 0), Admitted);
         race(
             &engine,
             [
@@ -273,7 +248,7 @@ fn a_quota_set_while_the_default_is_followed_holds() {
                 Box::new(|engine| engine.set_quota("alice", quota(6), 0).unwrap()),
             ],
         );
-        let stats = engine.stats(alice, 0).unwrap();
+        let stats = stats(&engine, "alice", 0);
         assert_eq!(stats.quota_per_hour, quota(6).unwrap().rate_per_hour());
         assert!((stats.tokens - 3.0).abs() < 1e-6, "{} tokens", stats.tokens);
     });
@@ -286,32 +261,32 @@ fn a_default_set_while_a_name_is_interned_holds() {
         race(
             &engine,
             [
-                Box::new(|engine| _ = engine.intern("alice", 0)),
+                Box::new(|engine| _ = place(engine, "alice", 0)),
                 Box::new(|engine| engine.set_default_quota(quota(2), 0)),
             ],
         );
-        assert_eq!(tokens(&engine, engine.intern("alice", 0), 0), 2.0);
+        assert_eq!(stats(&engine, "alice", 0).tokens, 2.0);
     });
 }
 
 /// A search may read an entry of the index that a dropped name has left to one that is not added
-/// yet.
+/// yet. A key that went to such a principal would be lost with it.
 #[test]
 fn a_name_has_one_handle_while_it_takes_over_an_entry() {
     explore(2, || {
         let engine = engine(config(3));
-        engine.intern("alice", 0);
-        let handles = race(
+        assert!(place(&engine, "alice", 0));
+        race(
             &engine,
             [
                 Box::new(|engine| {
                     engine.sweep(WINDOW);
-                    [engine.intern("bob", WINDOW); 2]
+                    assert!(place(engine, "bob", WINDOW));
                 }),
-                Box::new(|engine| [0; 2].map(|_| engine.intern("bob", WINDOW))),
+                Box::new(|engine| assert_eq!(track(engine, "bob", 7, WINDOW), Admitted)),
             ],
         );
-        assert_eq!(handles, [[engine.intern("bob", WINDOW); 2]; 2]);
+        assert_eq!((engine.totals(WINDOW).principals, stats(&engine, "bob", WINDOW).admitted), (1, 1));
     });
 }
 
@@ -323,10 +298,30 @@ fn a_listed_principal_has_the_quota_that_was_set_before() {
         race(
             &engine,
             [
-                Box::new(|engine| _ = engine.intern("alice", 0)),
+                Box::new(|engine| _ = place(engine, "alice", 0)),
                 Box::new(|engine| {
-                    engine.set_quota("alice", quota(1), 0).unwrap();
-                    assert_eq!(tokens(engine, engine.intern("alice", 0), 0), 1.0);
+                    engine.set_default_quota(quota(1), 0);
+                    assert_eq!(stats(engine, "alice", 0).tokens, 1.0);
+                }),
+            ],
+        );
+    });
+}
+
+/// The same race, but the setter gets the handle from a `Principal` that both threads share.
+#[test]
+fn a_shared_principal_has_the_quota_that_was_set_before() {
+    explore(2, || {
+        let engine = engine(config(2).default_quota(quota(4)));
+        let alice = Arc::new(engine.intern("alice", 0));
+        let same = Arc::clone(&alice);
+        race(
+            &engine,
+            [
+                Box::new(move |engine| _ = engine.remember(&alice, 7, 0)),
+                Box::new(move |engine| {
+                    engine.set_default_quota(quota(1), 0);
+                    assert_eq!(engine.stats(&same, 0).tokens, 1.0);
                 }),
             ],
         );

@@ -3,30 +3,30 @@
 
 use loom::sync::Arc;
 use tollgate::Decision::{self, Admitted, Known};
-use tollgate::{Engine, PrincipalId};
+use tollgate::{Engine, Principal};
 use tollgate_loom_tests::{config, explore, quota, race};
 
 /// An engine and its only principal.
-struct Model(Engine, PrincipalId);
+struct Model(Engine, Principal);
 
 impl Model {
     /// Each of `sources` has brought one key. The exact set holds two keys, and the third goes to a
     /// layer.
     fn new(tokens: u32, sources: &[u64]) -> Arc<Self> {
         let engine = Engine::new(config(1).default_quota(quota(tokens)).build().unwrap());
-        let id = engine.intern("alice", 0);
+        let id = engine.place("alice", 0).unwrap();
         let model = Self(engine, id);
         (100..).zip(sources).for_each(|(key, &source)| model.admit(source, key));
         Arc::new(model)
     }
 
     fn admit(&self, source: u64, key: u64) {
-        assert_eq!(self.0.track_from(self.1, source, key, 0), Admitted);
+        assert_eq!(self.0.track_from(&self.1, source, key, 0), Admitted);
     }
 
     /// Returns the count of a source, rounded.
     fn count(&self, source: u64) -> f64 {
-        let counts = self.0.sources(self.1, 0).unwrap();
+        let counts = self.0.sources(&self.1, 0);
         counts.iter().find(|count| count.source == source).map_or(0.0, |count| count.new_ids.round())
     }
 }
@@ -54,7 +54,7 @@ fn racers_for_a_free_counter_get_one_each() {
 fn racers_for_the_lightest_counter_get_one_each() {
     const LATER_MS: u64 = 500;
     fn admit_later(model: &Model, source: u64) {
-        assert_eq!(model.0.track_from(model.1, source, source, LATER_MS), Admitted);
+        assert_eq!(model.0.track_from(&model.1, source, source, LATER_MS), Admitted);
     }
     explore(2, || {
         let model = Model::new(20, &[1, 2]);
@@ -80,7 +80,7 @@ fn a_change_of_the_quota_loses_no_count() {
 fn the_key_that_took_a_sources_last_token_is_not_refused() {
     /// A millisecond later, the count is just below two, so no rounding decides.
     fn track_later(model: &Model) -> Decision {
-        model.0.track_from(model.1, 2, 7, 1)
+        model.0.track_from(&model.1, 2, 7, 1)
     }
     explore(2, || {
         let decisions = race(&Model::new(5, &[1, 1, 1, 1, 1, 2, 2]), [track_later, track_later]);

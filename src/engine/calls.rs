@@ -2,15 +2,12 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms).
 
-use super::principal::{Operation, PrincipalId, View};
-use super::Engine;
+use super::keys::EXACT_SET_CAPACITY;
+use super::principal::{Operation, PrincipalValue, State};
+use super::{Engine, Principal};
 use crate::decision::{Decision, Refusal, Touch};
 use crate::quota::SourceCount;
 use crate::ring::{key_of, HashedKey};
-
-/// The maximum number of times that [`Engine::wait_ms`] tries to get a consistent reading of a
-/// principal. This bound keeps the call wait-free.
-const MAX_WAIT_MS_TRIES: u32 = 16;
 
 impl Engine {
     /// Hashes bytes, such as a session ID, a device's name or an address, into a key or a source.
@@ -24,8 +21,8 @@ impl Engine {
     ///
     /// let engine = Engine::new(Config::builder().build()?);
     /// let alice = engine.intern("alice", 0);
-    /// assert_eq!(engine.track(alice, engine.key_of(b"phone"), 0), Decision::Admitted);
-    /// assert_eq!(engine.track(alice, engine.key_of(b"phone"), 0), Decision::Known);
+    /// assert_eq!(engine.track(&alice, engine.key_of(b"phone"), 0), Decision::Admitted);
+    /// assert_eq!(engine.track(&alice, engine.key_of(b"phone"), 0), Decision::Known);
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
     #[must_use]
@@ -39,8 +36,8 @@ impl Engine {
     /// Wait-free for most known keys, and otherwise lock-free: see
     /// [Progress](crate::engine_guide#progress).
     #[inline]
-    pub fn track(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.decide_one(id, key, Operation::Charge { source: None }, now_ms, |outcome, spread| {
+    pub fn track(&self, principal: &Principal, key: u64, now_ms: u64) -> Decision {
+        self.decide_one(principal, key, Operation::Charge { source: None }, now_ms, |outcome, spread| {
             self.decision(outcome, spread)
         })
     }
@@ -68,10 +65,14 @@ impl Engine {
     /// These rules do not apply to [`track`](Self::track), which answers as if there were no
     /// sources.
     #[inline]
-    pub fn track_from(&self, id: PrincipalId, source: u64, key: u64, now_ms: u64) -> Decision {
-        self.decide_one(id, key, Operation::Charge { source: Some(source) }, now_ms, |outcome, spread| {
-            self.decision(outcome, spread)
-        })
+    pub fn track_from(&self, principal: &Principal, source: u64, key: u64, now_ms: u64) -> Decision {
+        self.decide_one(
+            principal,
+            key,
+            Operation::Charge { source: Some(source) },
+            now_ms,
+            |outcome, spread| self.decision(outcome, spread),
+        )
     }
 
     /// Looks for a key, but does not admit it if it is new.
@@ -89,27 +90,27 @@ impl Engine {
     ///
     /// let engine = Engine::new(Config::builder().build()?);
     /// let alice = engine.intern("alice", 0);
-    /// assert_eq!(engine.touch(alice, 7, 0), Touch::New);
+    /// assert_eq!(engine.touch(&alice, 7, 0), Touch::New);
     /// // The host finds the key in its own records, so it must not be charged.
-    /// assert_eq!(engine.remember(alice, 7, 0), Decision::Known);
-    /// assert_eq!(engine.touch(alice, 7, 0), Touch::Known);
+    /// assert_eq!(engine.remember(&alice, 7, 0), Decision::Known);
+    /// assert_eq!(engine.touch(&alice, 7, 0), Touch::Known);
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
     #[inline]
-    pub fn touch(&self, id: PrincipalId, key: u64, now_ms: u64) -> Touch {
-        self.decide_one(id, key, Operation::Touch, now_ms, |outcome, _| outcome.touch())
+    pub fn touch(&self, principal: &Principal, key: u64, now_ms: u64) -> Touch {
+        self.decide_one(principal, key, Operation::Touch, now_ms, |outcome, _| outcome.touch())
     }
 
     /// Records a key without charging it, because the host knows it already.
     ///
-    /// Returns [`Decision::Known`], or [`Decision::Stale`] for a stale handle. The statistics count
-    /// the key neither as known nor as admitted: only
+    /// Returns [`Decision::Known`], or [`Decision::Throttled`] for [`Refusal::Overflow`] and
+    /// [`Refusal::Time`]. The statistics count the key neither as known nor as admitted: only
     /// [`Stats::re_recorded`](crate::Stats::re_recorded) can rise.
     ///
     /// If the principal has no key limit, a concurrent `track` of the same key may still be
     /// charged.
-    pub fn remember(&self, id: PrincipalId, key: u64, now_ms: u64) -> Decision {
-        self.decide_one(id, key, Operation::Remember, now_ms, |outcome, spread| {
+    pub fn remember(&self, principal: &Principal, key: u64, now_ms: u64) -> Decision {
+        self.decide_one(principal, key, Operation::Remember, now_ms, |outcome, spread| {
             self.decision(outcome, spread)
         })
     }
@@ -117,9 +118,9 @@ impl Engine {
     /// Removes an active key, such as a session at its logout. The key stops counting towards the
     /// key limit at once. The quota gets no token back.
     ///
-    /// Returns `false` if it did nothing: the key is not active, the handle is stale, or the key is
-    /// in a Bloom filter, which can't forget one key. A principal gets such a filter only if it
-    /// exceeds 64 keys while it has no key limit.
+    /// Returns `false` if it did nothing: the key is not active, or it is in a Bloom filter, which
+    /// can't forget one key. A principal gets such a filter only if it exceeds 64 keys while it has
+    /// no key limit.
     ///
     /// # Examples
     /// ```
@@ -127,13 +128,18 @@ impl Engine {
     ///
     /// let engine = Engine::new(Config::builder().default_key_limit(Some(1)).build()?);
     /// let alice = engine.intern("alice", 0);
-    /// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
-    /// assert!(engine.forget(alice, 7, 0));
-    /// assert_eq!(engine.track(alice, 8, 0), Decision::Admitted);
+    /// assert_eq!(engine.track(&alice, 7, 0), Decision::Admitted);
+    /// assert!(engine.forget(&alice, 7, 0));
+    /// assert_eq!(engine.track(&alice, 8, 0), Decision::Admitted);
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
-    pub fn forget(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
-        let load = || self.registry.slot(id).map(|slot| (id, slot, slot.load()));
+    pub fn forget(&self, principal: &Principal, key: u64, now_ms: u64) -> bool {
+        let load_current = |id| {
+            let slot = self.registry.slot(id)?;
+            let loaded = slot.load();
+            (loaded.as_deref()?.id() == id).then_some((id, slot, loaded))
+        };
+        let load = || self.with_handle(principal, load_current);
         self.end(load, self.hashed(key), now_ms)
     }
 
@@ -142,7 +148,7 @@ impl Engine {
     ///
     /// Ask after [`Decision::Throttled`], with the same arguments. If both the quota and the key
     /// limit refuse, the result is the one with the longer wait. `None` means that the key would
-    /// pass by now, or that the handle is stale.
+    /// pass by now.
     ///
     /// # Examples
     /// ```
@@ -150,20 +156,41 @@ impl Engine {
     ///
     /// let engine = Engine::new(Config::builder().default_key_limit(Some(0)).build()?);
     /// let alice = engine.intern("alice", 0);
-    /// assert!(matches!(engine.track(alice, 7, 0), Decision::Throttled { .. }));
-    /// assert_eq!(engine.refusal(alice, None, 7, 0), Some(Refusal::KeyLimit));
+    /// assert!(matches!(engine.track(&alice, 7, 0), Decision::Throttled { .. }));
+    /// assert_eq!(engine.refusal(&alice, None, 7, 0), Some(Refusal::KeyLimit));
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
     #[must_use]
-    pub fn refusal(&self, id: PrincipalId, source: Option<u64>, key: u64, now_ms: u64) -> Option<Refusal> {
+    pub fn refusal(
+        &self,
+        principal: &Principal,
+        source: Option<u64>,
+        key: u64,
+        now_ms: u64,
+    ) -> Option<Refusal> {
+        if now_ms > Self::MAX_TIME_MS {
+            return Some(Refusal::Time);
+        }
         let key = self.hashed(key);
-        self.retry(id, self.time.at(now_ms), |view| {
-            if view.contains(key, view.window) {
-                return Some(None);
+        self.read(principal, now_ms, |state| {
+            if !state.is_published() && !self.has_room_for(principal.name(), state.window.now_ms) {
+                Some(Refusal::Overflow)
+            } else if state.contains(key, state.window) {
+                None
+            } else {
+                state.refusal(source).or_else(|| self.refusal_for_memory(state, key))
             }
-            let refusal = view.refusal(source).or_else(|| self.refusal_for_memory(view, key));
-            view.is_consistent().then_some(refusal)
-        })?
+        })
+    }
+
+    /// Returns whether a name without a place would get a slot and memory now.
+    fn has_room_for(&self, name: &str, now_ms: u64) -> bool {
+        let bytes = PrincipalValue::bytes_for(name, EXACT_SET_CAPACITY as u8, &self.config);
+        let has_slot = self.principal_count() < self.config.max_principals();
+        // A full memory makes room by evicting layers, unless that has just failed.
+        has_slot
+            && self.names_budget.has_free(bytes)
+            && (self.budget.has_free(bytes) || !self.shortage.is_fresh(now_ms))
     }
 
     /// Returns [`Refusal::Memory`] if all of these hold:
@@ -171,58 +198,48 @@ impl Engine {
     /// - The principal's hash table of keys must grow to take the key.
     /// - The memory for that growth is not free.
     /// - Some call has failed to get memory within the last second.
-    fn refusal_for_memory(&self, view: &View<'_>, key: HashedKey) -> Option<Refusal> {
+    fn refusal_for_memory(&self, view: &State<'_>, key: HashedKey) -> Option<Refusal> {
         let key_limit = view.key_limit().filter(|_| self.shortage.is_fresh(view.window.now_ms))?;
         let need = view.table()?.plan_rebuild(key.hash, key_limit, view.window)?;
         (!self.budget.has_free(need.small.extra_bytes)).then_some(Refusal::Memory)
     }
 
-    /// Returns whether [`track`](Self::track) would answer Known. Returns `false` for a stale
-    /// handle. Changes nothing. Wait-free on most processors: see
-    /// [Progress](crate::engine_guide#progress).
+    /// Returns whether [`track`](Self::track) would answer Known. Changes nothing. Wait-free on
+    /// most processors: see [Progress](crate::engine_guide#progress).
     #[must_use]
-    pub fn contains(&self, id: PrincipalId, key: u64, now_ms: u64) -> bool {
+    pub fn contains(&self, principal: &Principal, key: u64, now_ms: u64) -> bool {
         let window = self.window(self.time.at(now_ms));
-        self.view(id, |view| view.contains(self.hashed(key), window)) == Some(true)
+        self.with_handle(principal, |id| self.view(id, |view| view.contains(self.hashed(key), window)))
+            == Some(true)
     }
 
     /// Returns the milliseconds until [`track`](Self::track) would admit a new key.
     ///
-    /// Returns 0 if a key would be admitted now, and `None` for a stale handle. `ahead` is the
-    /// number of other new keys that will be admitted first.
+    /// Returns 0 if a key would be admitted now. `ahead` is the number of other new keys that will
+    /// be admitted first.
     ///
     /// The result assumes that no further keys come. Under a key limit, it also assumes that no
-    /// active key is used again, and that there is memory to store the new key.
+    /// active key is used again, and that there is room for the principal and its key.
     ///
     /// Nothing is charged or counted. Wait-free on most processors: see
     /// [Progress](crate::engine_guide#progress).
     #[must_use]
-    pub fn wait_ms(&self, id: PrincipalId, ahead: u32, now_ms: u64) -> Option<u64> {
-        self.wait(id, None, ahead, now_ms)
+    pub fn wait_ms(&self, principal: &Principal, ahead: u32, now_ms: u64) -> u64 {
+        self.read(principal, now_ms, |state| state.wait_ms(None, ahead))
     }
 
     /// Returns the milliseconds until [`track_from`](Self::track_from) would admit a new key.
     ///
     /// `ahead` is the number of other new keys from `source` that will be admitted first. The
     /// result is an estimate if `ahead` is above 0, or if the principal has a key limit. Otherwise
-    /// this works like [`wait_ms`](Self::wait_ms), and returns `None` for a stale handle.
+    /// this works like [`wait_ms`](Self::wait_ms).
     #[must_use]
-    pub fn wait_ms_from(&self, id: PrincipalId, source: u64, ahead: u32, now_ms: u64) -> Option<u64> {
-        self.wait(id, Some(source), ahead, now_ms)
-    }
-
-    fn wait(&self, id: PrincipalId, source: Option<u64>, ahead: u32, now_ms: u64) -> Option<u64> {
-        let mut tries = 0;
-        self.retry(id, self.time.at(now_ms), |view| {
-            tries += 1;
-            let wait_ms = view.wait_ms(source, ahead);
-            // If other threads keep changing the principal, answer from the last reading.
-            (view.is_consistent() || tries == MAX_WAIT_MS_TRIES).then_some(wait_ms)
-        })
+    pub fn wait_ms_from(&self, principal: &Principal, source: u64, ahead: u32, now_ms: u64) -> u64 {
+        self.read(principal, now_ms, |state| state.wait_ms(Some(source), ahead))
     }
 
     /// Returns a principal's sources, each with its count of recently admitted keys, the highest
-    /// count first. Returns `None` for a stale handle.
+    /// count first.
     ///
     /// At most 64 sources are counted, and those with a count below 0.5 are left out.
     ///
@@ -230,11 +247,9 @@ impl Engine {
     /// refill [`Quota::capacity`](crate::Quota::capacity) tokens. Without a quota, or with
     /// [`Limiter::Windowed`](crate::Limiter::Windowed), it falls to 1/e in one window.
     #[must_use]
-    pub fn sources(&self, id: PrincipalId, now_ms: u64) -> Option<Vec<SourceCount>> {
+    pub fn sources(&self, principal: &Principal, now_ms: u64) -> Vec<SourceCount> {
         let now_ms = self.time.at(now_ms);
-        self.copy_of(id).map(|principal| match &principal.sources {
-            Some(sources) => sources.counts().heaviest(sources.decay.at(now_ms)),
-            None => Vec::new(),
-        })
+        let sources = self.with_handle(principal, |id| self.copy_of(id)).and_then(|value| value.sources);
+        sources.map_or(Vec::new(), |sources| sources.counts().heaviest(sources.decay.at(now_ms)))
     }
 }

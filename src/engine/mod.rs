@@ -1,4 +1,4 @@
-//! The [`Engine`], and its calls that find or create a principal. calls.rs has the calls about
+//! The [`Engine`], and how it creates, reads and changes a principal. calls.rs has the calls about
 //! keys.
 //!
 //! Each call first turns the host's time into the engine's own, which never goes back (src/time).
@@ -14,12 +14,11 @@
 //! Principals:
 //!
 //! - The *host* is the program that calls the engine.
-//! - A *principal* is a named owner of keys and limits, such as a Kafka user. To *intern* a name is
-//!   to look up or create its principal. All names that get no principal of their own share the
-//!   *overflow principal*, which always has the default limits.
+//! - A *principal* is a named owner of keys and limits, such as a Kafka user. The host keeps a
+//!   [`Principal`] for it (interned.rs).
 //! - A *slot* is a numbered place in the registry that holds one principal at a time.
 //! - A *handle* ([`PrincipalId`]) is the number by which a call finds its principal. It is *stale*
-//!   once that principal has been dropped.
+//!   once that principal has been dropped. No host sees a handle.
 //! - A principal is *idle* after a window without a call. A *sweep* drops idle principals, and
 //!   frees the memory of expired keys.
 //! - Limits may change while a principal is being created. So callers get its handle only once it
@@ -45,27 +44,29 @@
 //!
 //! Threads:
 //!
-//! - A [`Principal`] is an immutable *value* in an arc-swap cell: the principal at one moment. A
+//! - A [`PrincipalValue`] is an immutable *value* in an arc-swap cell: the principal at one moment. A
 //!   *swap* replaces the value by a changed copy.
 //! - To *load* a value is to take a reference that keeps it in memory. A thread that has a value
 //!   loaded is a *reader*. Threads read and change a principal through a [`View`]
 //!   (principal/view.rs).
 
 use crate::config::{Config, BYTES_PER_ENGINE};
+use crate::error::{within, ConfigError};
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::ring::Window;
-use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
-use crate::time::EngineTime;
+use crate::sync::{AtomicU64, Ordering::Relaxed};
+use crate::time::{EngineTime, MAX_REAL_MS};
 use crossbeam_utils::CachePadded;
 use keys::{table::Table, SharedGrowth};
 use limits::Limits;
-use maintenance::Shortage;
-use principal::{Loaded, Principal, View, NO_KEY_LIMIT};
+use maintenance::{Shortage, Sweeper};
+use principal::{Loaded, PrincipalValue, State, View, NO_KEY_LIMIT};
 use registry::{Registry, Rows, Slot};
 use totals::CumulativeCounts;
 
 mod admit;
 mod calls;
+mod interned;
 mod keys;
 mod limits;
 mod maintenance;
@@ -81,7 +82,8 @@ mod totals;
 
 pub(crate) use admit::Outcome;
 pub use admit::Pinned;
-pub use principal::PrincipalId;
+pub use interned::Principal;
+pub(crate) use principal::PrincipalId;
 pub use size::FilterSize;
 pub(crate) use tenants::Usage;
 
@@ -93,11 +95,12 @@ pub(crate) use tenants::Usage;
 /// Calls pass the time in milliseconds. The origin is up to you, but all calls must use the same
 /// clock. The engine's time never goes back: if a call is up to ten minutes behind the highest time
 /// so far, the engine uses that highest time. [`Totals::time_jumps`](crate::Totals::time_jumps)
-/// counts clock errors, such as a time more than a year ahead.
+/// counts clock errors, such as a time more than a year ahead. A time above
+/// [`MAX_TIME_MS`](Self::MAX_TIME_MS) is an error.
 ///
 /// A decision never returns an error, even when the engine is full:
 ///
-/// - A new name that gets no slot or no memory shares the overflow principal.
+/// - The keys of a new principal that gets no slot or no memory are refused.
 /// - If there is no memory to store a new key, the engine admits it as the quota allows, but does
 ///   not remember it.
 /// - A principal with a key limit refuses such a key instead. It never forgets an active key early.
@@ -108,22 +111,20 @@ pub(crate) use tenants::Usage;
 /// ```
 /// use tollgate::{Config, Decision, Engine, Quota};
 ///
-/// // Each user may bring one new producer ID per hour. Choose the seed at random.
+/// // Each user may bring one new producer ID per hour.
 /// let quota = Quota::per_hour(1.0, 1.0)?;
 /// let config = Config::builder().default_quota(Some(quota)).monotonic_clock(true);
 /// let engine = Engine::new(config.build()?);
 /// let alice = engine.intern("alice", 0);
-/// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
-/// assert_eq!(engine.track(alice, 7, 0), Decision::Known);
-/// assert!(matches!(engine.track(alice, 8, 0), Decision::Throttled { .. }));
-/// assert_eq!(engine.stats(alice, 0).map(|stats| stats.rate_per_hour), Some(1.0));
+/// assert_eq!(engine.track(&alice, 7, 0), Decision::Admitted);
+/// assert_eq!(engine.track(&alice, 7, 0), Decision::Known);
+/// assert!(matches!(engine.track(&alice, 8, 0), Decision::Throttled { .. }));
+/// assert_eq!(engine.stats(&alice, 0).rate_per_hour, 1.0);
 ///
-/// // Two hours later, a sweep drops the idle principal. Its name then gets a new handle.
+/// // Two hours later, a sweep drops the idle principal. Its next key brings it back.
 /// let now_ms = 7_200_000;
 /// engine.sweep(now_ms);
-/// assert_eq!(engine.track(alice, 8, now_ms), Decision::Stale);
-/// let alice = engine.intern("alice", now_ms);
-/// assert_eq!(engine.track(alice, 8, now_ms), Decision::Admitted);
+/// assert_eq!(engine.track(&alice, 8, now_ms), Decision::Admitted);
 /// # Ok::<(), tollgate::ConfigError>(())
 /// ```
 pub struct Engine {
@@ -141,6 +142,7 @@ pub struct Engine {
     /// towards `budget`.
     names_budget: Budget,
     shortage: Shortage,
+    sweeper: Sweeper,
     /// The engine's own time. It has a cache line to itself, because each call reads it.
     time: CachePadded<EngineTime>,
     overflow_interns: AtomicU64,
@@ -160,26 +162,31 @@ pub struct Engine {
 }
 
 impl Engine {
+    /// The highest time that a call may pass, in milliseconds: 4,459 years.
+    ///
+    /// A higher time is a negative number that was cast, or is in another unit. A call that decides
+    /// refuses its key for [`Refusal::Time`](crate::Refusal::Time), and `set_quota` and
+    /// `set_key_limit` return an error. Any other call uses the engine's latest time.
+    pub const MAX_TIME_MS: u64 = MAX_REAL_MS;
+
     /// Creates an empty engine.
     #[must_use]
     #[allow(clippy::missing_panics_doc, reason = "a checked config leaves no cause")]
     pub fn new(config: Config) -> Self {
         let budget = Budget::new(config.max_memory_bytes());
-        let reserve = |bytes| budget.reserve(bytes).expect("Config checks that the fixed part fits");
-        let registry_bytes = config.bytes_of_slots(config.max_principals());
-        let prepaid_keys = Principal::prepaid_keys_for(NO_KEY_LIMIT, &config);
-        let overflow_memory =
-            NameMemory::outside_names_part(reserve(Principal::bytes_for("", prepaid_keys, &config)));
-        let mut overflow = Principal::new(PrincipalId::OVERFLOW, "".into(), prepaid_keys, overflow_memory, 0);
-        let mut engine = Self {
-            _fixed: reserve(BYTES_PER_ENGINE + registry_bytes),
+        let fixed_bytes = BYTES_PER_ENGINE + config.bytes_of_slots(config.max_principals());
+        // A limiter's clock may have any origin.
+        let max_time_ms = if config.has_only_tables { u64::MAX } else { Self::MAX_TIME_MS };
+        Self {
+            _fixed: budget.reserve(fixed_bytes).expect("Config checks that the fixed part fits"),
             period_ms: config.layer_period_ms(),
             growth: Box::new(SharedGrowth::new(config.false_positive_rate(), config.layers(), budget.limit)),
             registry: Registry::new(&config),
             limits: Limits::new(&config),
             names_budget: Budget::new(budget.limit / 2),
             shortage: Shortage::new(),
-            time: CachePadded::new(EngineTime::new(config.monotonic_clock())),
+            sweeper: Sweeper::new(&config),
+            time: CachePadded::new(EngineTime::new(config.monotonic_clock(), max_time_ms)),
             config,
             budget,
             overflow_interns: AtomicU64::new(0),
@@ -189,10 +196,21 @@ impl Engine {
             dropped_counts: CumulativeCounts::default(),
             known_of_dropped: AtomicU64::new(0),
             max_reported_counts: CumulativeCounts::default(),
-        };
-        engine.set_limits(&mut overflow, engine.limits.defaults(), engine.window(0));
-        engine.registry.insert(overflow, 0);
-        engine
+        }
+    }
+
+    /// Returns an error if a host's time is above [`MAX_TIME_MS`](Self::MAX_TIME_MS).
+    pub(crate) fn check_time(now_ms: u64) -> Result<(), ConfigError> {
+        within("now_ms", now_ms, 0, Self::MAX_TIME_MS, " (milliseconds)")
+    }
+
+    /// Checks a host's time like [`check_time`](Self::check_time), unless a limiter's clock gave it.
+    fn check_host_time(&self, now_ms: u64) -> Result<(), ConfigError> {
+        if self.config.has_only_tables {
+            Ok(())
+        } else {
+            Self::check_time(now_ms)
+        }
     }
 
     #[inline]
@@ -206,31 +224,17 @@ impl Engine {
         &self.config
     }
 
-    /// Returns the handle of the principal with this name. Creates the principal if it is missing.
-    ///
-    /// If there is no slot or no memory for it, returns [`PrincipalId::OVERFLOW`]. All such names
-    /// share the overflow principal, which has the default limits. Do not cache that handle,
-    /// because a later `intern` may give the name a principal of its own.
-    ///
-    /// A name with a [key limit of its own](Self::set_key_limit) can get a slot even if there are
-    /// already `max_principals` principals.
-    #[inline]
-    pub fn intern(&self, name: &str, now_ms: u64) -> PrincipalId {
-        self.registry.load(name, None).map_or_else(|| self.intern_new(name, now_ms), |(id, ..)| id)
-    }
-
-    #[inline(never)]
-    fn intern_new(&self, name: &str, now_ms: u64) -> PrincipalId {
-        let window = self.window(self.time.advance(now_ms));
-        if let Some(id) = self.registry.find(name) {
+    /// Returns the handle of a name's principal, and creates the principal if it is missing.
+    /// Returns `None` if there is no slot or no memory for it.
+    pub(crate) fn add(&self, name: &str) -> Option<PrincipalId> {
+        let Some(id) = self.registry.find(name) else {
+            return self.add_principal(name, self.window(self.time.latest_ms()));
+        };
+        if !self.registry.is_listed(id) {
             // Another thread has added the principal, but may have stalled before listing it.
             self.list(id, None);
-            return id;
         }
-        self.add_principal(name, window).unwrap_or_else(|| {
-            self.overflow_interns.fetch_add(1, Relaxed);
-            PrincipalId::OVERFLOW
-        })
+        Some(id)
     }
 
     /// Creates the principal of a name, marks it as listed, and returns its handle. Returns `None`
@@ -238,8 +242,8 @@ impl Engine {
     fn add_principal(&self, name: &str, window: Window) -> Option<PrincipalId> {
         let changes = self.limits.changes();
         let limits = self.limits.of(name);
-        let prepaid_keys = Principal::prepaid_keys_for(limits.key_limit, &self.config);
-        let rows = if limits.is_own_key_limit { Rows::MainOrSpare } else { Rows::Main };
+        let prepaid_keys = PrincipalValue::prepaid_keys_for(limits.key_limit, &self.config);
+        let rows = if limits.is_own() { Rows::MainOrSpare } else { Rows::Main };
         let mut principal = self
             .registry
             .create(name, rows, prepaid_keys, &self.config, |bytes| self.reserve_for_name(bytes))?;
@@ -254,30 +258,12 @@ impl Engine {
         Some(id)
     }
 
-    /// Returns `true` if the handle still stands for its principal. Changes nothing.
-    #[must_use]
-    pub fn is_live(&self, id: PrincipalId) -> bool {
-        self.registry.slot(id).is_some_and(|slot| slot.handle() == Some(id))
-    }
-
-    /// Returns the name of a principal, or `None` for a stale handle.
-    #[must_use]
-    pub fn name(&self, id: PrincipalId) -> Option<Arc<str>> {
-        self.registry
-            .slot(id)?
-            .load()
-            .as_ref()
-            .filter(|published| published.id() == id)
-            .map(|published| Arc::clone(published.name()))
-    }
-
-    /// Calls `visit` with the handle and name of each principal, except the overflow principal.
-    pub fn for_each_principal(&self, mut visit: impl FnMut(PrincipalId, &str)) {
-        for principal in self.principals() {
-            if principal.has_name() {
-                visit(principal.id, &principal.name);
-            }
-        }
+    /// Returns the value that a name without a place would get. It has no keys, and no memory.
+    fn unused(&self, name: &str, window: Window) -> PrincipalValue {
+        let mut value =
+            PrincipalValue::new(PrincipalId::NONE, name.into(), 0, NameMemory::none(&self.budget), 0);
+        self.set_limits(&mut value, self.limits.of(name), window);
+        value
     }
 }
 
@@ -320,12 +306,31 @@ impl Engine {
     }
 
     /// Returns a consistent copy of the principal, or `None` if the handle is stale. Lock-free.
-    fn copy_of(&self, id: PrincipalId) -> Option<Principal> {
+    fn copy_of(&self, id: PrincipalId) -> Option<PrincipalValue> {
         self.retry(id, 0, |view| Some(view.copy()).filter(|_| view.is_consistent()))
     }
 
-    /// Returns a copy of each listed principal, including the overflow principal.
-    fn principals(&self) -> impl Iterator<Item = Principal> + '_ {
+    /// Returns what `read` finds in a principal at the host's time `now_ms`. If the principal has
+    /// no place, `read` gets the state of a new one.
+    ///
+    /// If other threads keep changing the principal, this answers from the last of a few readings.
+    /// That bound keeps it wait-free.
+    fn read<T>(&self, principal: &Principal, now_ms: u64, read: impl Fn(&State<'_>) -> T) -> T {
+        const MAX_TRIES: u32 = 16;
+        let at_ms = self.time.at(now_ms);
+        let mut tries = 0;
+        let mut read_view = |view: &View<'_>| {
+            tries += 1;
+            Some(read(view)).filter(|_| view.is_consistent() || tries >= MAX_TRIES)
+        };
+        self.with_handle(principal, |id| self.retry(id, at_ms, &mut read_view)).unwrap_or_else(|| {
+            let window = self.window(at_ms);
+            read(&State::of_unpublished(&self.unused(principal.name(), window), window))
+        })
+    }
+
+    /// Returns a copy of each listed principal.
+    fn principals(&self) -> impl Iterator<Item = PrincipalValue> + '_ {
         self.registry.handles().filter(|&id| self.registry.is_listed(id)).filter_map(|id| self.copy_of(id))
     }
 
@@ -333,7 +338,11 @@ impl Engine {
     /// `change`. `change` can cancel the edit by returning `None`.
     ///
     /// Lock-free: `change` runs again if another thread has changed the principal meanwhile.
-    fn change<T>(&self, id: PrincipalId, change: impl Fn(&mut Principal, Window) -> Option<T>) -> Option<T> {
+    fn change<T>(
+        &self,
+        id: PrincipalId,
+        change: impl Fn(&mut PrincipalValue, Window) -> Option<T>,
+    ) -> Option<T> {
         self.retry(id, 0, |view| {
             let mut next = view.copy();
             let result = change(&mut next, view.window);

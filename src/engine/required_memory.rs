@@ -3,7 +3,7 @@
 //! Terms are defined in [`engine`](crate::engine#terms).
 
 use super::keys::table;
-use super::principal::Principal;
+use super::principal::PrincipalValue;
 use crate::config::{Config, BYTES_PER_ENGINE, MIN_MEMORY_BYTES};
 
 /// The length of the longest name that [`Config::memory_for_keys`] allows for, in bytes.
@@ -31,9 +31,9 @@ impl Config {
     pub fn memory_for_keys(&self, principals: u32, keys: u64) -> u64 {
         let slots = self.bytes_of_slots(principals);
         let principals = u64::from(principals);
-        // One more for the overflow principal.
-        let names = (principals + 1)
-            * (Principal::bytes_for("", Principal::prepaid_keys_for(keys, self), self) + MAX_NAME_BYTES);
+        let names = principals
+            * (PrincipalValue::bytes_for("", PrincipalValue::prepaid_keys_for(keys, self), self)
+                + MAX_NAME_BYTES);
         let tables = principals.saturating_mul(table::max_bytes(keys, self.window()));
         let all = tables.saturating_add(BYTES_PER_ENGINE + slots + names + BYTES_FOR_GROWTH);
         // Names may take half of the memory.

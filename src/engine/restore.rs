@@ -21,7 +21,7 @@
 
 use super::keys::{table::SLICES_PER_PERIOD, SavedKeys};
 use super::limits::ReservedForLimits;
-use super::principal::{Principal, PrincipalId};
+use super::principal::PrincipalValue;
 use super::registry::{Rows, SlotRef};
 use super::Engine;
 use crate::config::{Config, BYTES_PER_ENGINE};
@@ -37,7 +37,7 @@ use std::io;
 
 /// A principal that is being restored. It has a slot, and its saved keys still wait for memory.
 struct SavedPrincipal<'a> {
-    principal: Principal,
+    principal: PrincipalValue,
     last_call_ms: u64,
     keys: SavedKeys<'a>,
     /// The number of parts of the saved keys that have been granted memory.
@@ -90,19 +90,18 @@ impl Engine {
     /// let config = Config::builder().build()?;
     /// let engine = Engine::new(config.clone());
     /// let alice = engine.intern("alice", 0);
-    /// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
+    /// assert_eq!(engine.track(&alice, 7, 0), Decision::Admitted);
     /// let snapshot = engine.snapshot(1_000);
     ///
     /// let (engine, restored) = Engine::restore(config, &snapshot, 2_000)?;
     /// assert_eq!(restored.principals, 1);
-    /// let alice = engine.intern("alice", 2_000);
-    /// assert_eq!(engine.track(alice, 7, 2_000), Decision::Known);
+    /// assert_eq!(engine.track(&alice, 7, 2_000), Decision::Known);
     /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
     pub fn restore(config: Config, snapshot: &[u8], now_ms: u64) -> Result<(Self, Restored), SnapshotError> {
         // `Reader::new` verifies the checksum. So invalid contents come from another program that
         // writes this format.
-        Self::read(config, &mut Reader::new(snapshot)?, now_ms).ok_or(SnapshotError::Damaged)
+        Self::from_reader(config, &mut Reader::new(snapshot)?, now_ms).ok_or(SnapshotError::Damaged)
     }
 
     /// Creates an engine from a snapshot like [`restore`](Self::restore), but first checks that the
@@ -119,10 +118,10 @@ impl Engine {
         if !can_allocate(bytes) {
             return Err(out_of_memory("a restore", bytes));
         }
-        Self::read(config, &mut reader, now_ms).ok_or_else(|| invalid(SnapshotError::Damaged))
+        Self::from_reader(config, &mut reader, now_ms).ok_or_else(|| invalid(SnapshotError::Damaged))
     }
 
-    fn read(config: Config, reader: &mut Reader<'_>, now_ms: u64) -> Option<(Self, Restored)> {
+    fn from_reader(config: Config, reader: &mut Reader<'_>, now_ms: u64) -> Option<(Self, Restored)> {
         let head = Head::read(reader)?;
         let mut engine = Self::new(config.with_seed(head.seed));
         engine.time.resume(head.taken_ms, head.lead_ms, now_ms);
@@ -242,12 +241,23 @@ impl Engine {
         let mut quota_state =
             QuotaState::read(reader, self.config.limiter_config(), self.config.default_quota(), kept_ms)?;
         quota_state.end_wait(last_call_ms);
-        let is_idle = !window.is_live(last_call_ms) && !is_overflow;
+        let is_idle = !window.is_live(last_call_ms);
         if is_idle {
             quota_state.renew_if_full(window.now_ms);
         }
-        let keys =
-            SavedKeys::read(reader, head, window, |keys| Principal::prepaid_keys_for(keys, &self.config))?;
+        let keys = SavedKeys::read(reader, head, window, |keys| {
+            PrincipalValue::prepaid_keys_for(keys, &self.config)
+        })?;
+        if is_overflow {
+            // The keys of this principal belong to no name, so only its counters stay.
+            if progress.group == Group::Live {
+                self.known_of_dropped.store(known, Relaxed);
+                let counts = [admitted, throttled, re_recorded, ghost_hits];
+                self.dropped_counts.iter().zip(counts).for_each(|(sum, count)| sum.store(count, Relaxed));
+                progress.restored.layers_left_out += keys.layers() as u64;
+            }
+            return Some(None);
+        }
         let is_expired = is_idle && quota_state.is_as_new(self.config.limiter_config(), window.now_ms);
         if is_expired != (progress.group == Group::Expired) {
             progress.has_skipped = true;
@@ -255,9 +265,7 @@ impl Engine {
         }
         let Progress { names, restored, .. } = progress;
         // A principal is left out if it repeats a name, or gets no slot or memory.
-        let empty = if is_overflow {
-            self.copy_of(PrincipalId::OVERFLOW)
-        } else if names.insert(name) {
+        let empty = if names.insert(name) {
             let reserve = |bytes| self.reserve_without_eviction(bytes);
             self.registry.create(name, rows, keys.table.prepaid_keys, &self.config, reserve)
         } else {
@@ -268,12 +276,12 @@ impl Engine {
             restored.layers_left_out += keys.layers() as u64;
             return Some(None);
         };
-        restored.principals += u64::from(!is_overflow);
+        restored.principals += 1;
         self.registry.slot(empty.id)?.restore_known(known);
         empty.shared.throttled.store(throttled, Relaxed);
         empty.shared.re_recorded.store(re_recorded, Relaxed);
         empty.shared.ghost_hits.store(ghost_hits, Relaxed);
-        let principal = Principal { quota_state, admitted, ..empty };
+        let principal = PrincipalValue { quota_state, admitted, ..empty };
         Some(Some(SavedPrincipal { principal, last_call_ms, keys, parts: 0 }))
     }
 
@@ -312,9 +320,16 @@ impl Engine {
         writer.finish().ok_or_else(|| out_of_memory("a snapshot", max_bytes))
     }
 
-    fn write_principal(&self, writer: &mut Writer, slot: SlotRef<'_>, principal: &Principal, window: Window) {
+    fn write_principal(
+        &self,
+        writer: &mut Writer,
+        slot: SlotRef<'_>,
+        principal: &PrincipalValue,
+        window: Window,
+    ) {
         writer.list(principal.name.bytes(), Writer::byte);
-        writer.byte((principal.id == PrincipalId::OVERFLOW).into());
+        let is_overflow = false;
+        writer.byte(is_overflow.into());
         writer.byte((self.registry.rows_of(principal.id) == Rows::MainOrSpare).into());
         writer.numbers([slot.last_call_ms.load(Relaxed), principal.known(slot.known()), principal.admitted]);
         let shared = &principal.shared;

@@ -7,7 +7,7 @@
 //! Terms are defined in [`engine`](crate::engine#terms).
 
 use crate::sync::{AtomicU64, Ordering::Relaxed, BUILT_PAGES, STEP, SWAPS};
-use crate::{Config, Decision, Engine, Key, KeyLimiter, LayeredBloomFilter, PrincipalId, Quota};
+use crate::{Config, Decision, Engine, Key, KeyLimiter, LayeredBloomFilter, Quota};
 use std::sync::{mpsc, Arc};
 use std::{thread, time::Duration};
 
@@ -24,7 +24,7 @@ fn engine(key_limit: Option<u64>) -> Engine {
     let config = config.default_key_limit(key_limit);
     let engine = Engine::new(config.build().unwrap());
     for (name, keys) in [("alice", 399), ("bob", 64), ("carol", 0)] {
-        let id = engine.intern(name, 0);
+        let id = &engine.place(name, 0).unwrap();
         (0..keys).for_each(|key| assert_eq!(engine.track(id, key, 0), Decision::Admitted));
     }
     engine
@@ -32,15 +32,15 @@ fn engine(key_limit: Option<u64>) -> Engine {
 
 /// Tracks the key 1,000 for alice, bob and carol. Returns 1 for each for whom it was admitted.
 fn track_all(engine: &Engine, now: u64) -> [u8; 3] {
-    let track = |name| engine.track_from(engine.intern(name, now), 5, 1000, now);
+    let track = |name| engine.track_from(&engine.intern(name, now), 5, 1000, now);
     ["alice", "bob", "carol"].map(|name| (track(name) == Decision::Admitted).into())
 }
 
 /// Like [`track_all`], but uses `track_many_from` with two more new keys after the key 1,000.
 fn track_all_among_many(engine: &Engine) -> [u8; 3] {
     ["alice", "bob", "carol"].map(|name| {
-        let mut decisions = [Decision::Stale; 3];
-        engine.track_many_from(engine.intern(name, 0), 5, &[1000, 1001, 1002], 0, &mut decisions);
+        let mut decisions = [Decision::Throttled { retry_after_ms: 0 }; 3];
+        engine.track_many_from(&engine.intern(name, 0), 5, &[1000, 1001, 1002], 0, &mut decisions);
         (decisions[0] == Decision::Admitted).into()
     })
 }
@@ -50,10 +50,10 @@ fn call(engine: &Engine, name: &str) -> [u8; 3] {
         "track" => return track_all(engine, 0),
         "without a source" => {
             return ["alice", "bob", "carol"]
-                .map(|name| (engine.track(engine.intern(name, 0), 1000, 0) == Decision::Admitted).into())
+                .map(|name| (engine.track(&engine.intern(name, 0), 1000, 0) == Decision::Admitted).into())
         }
         "renewal" => {
-            let alice = engine.intern("alice", 0);
+            let alice = &engine.intern("alice", 0);
             (0..3).for_each(|key| assert_eq!(engine.track(alice, key, HOUR / 4), Decision::Known));
         }
         "many" => return track_all_among_many(engine),
@@ -64,7 +64,7 @@ fn call(engine: &Engine, name: &str) -> [u8; 3] {
         }
         "default quota" => engine.set_default_quota(quota(500.0), 0),
         "sweep" => _ = engine.sweep(2 * HOUR),
-        "intern" => assert_ne!(engine.intern("dave", 0), engine.intern("erin", 0)),
+        "intern" => assert_ne!(engine.place("dave", 0).unwrap(), engine.place("erin", 0).unwrap()),
         _ => _ = (engine.totals(0), engine.snapshot(0)),
     }
     [0; 3]
@@ -75,11 +75,10 @@ fn call(engine: &Engine, name: &str) -> [u8; 3] {
 fn all_calls(engine: &Engine) -> [u8; 3] {
     let answers = track_all(engine, HOUR / 4);
     for name in ["alice", "bob", "carol", "dave", "erin"] {
-        let id = engine.intern(name, HOUR / 4);
-        assert_ne!(id, PrincipalId::OVERFLOW);
-        (2000..2200).for_each(|key| assert_ne!(engine.track(id, key, HOUR / 4), Decision::Stale));
+        let id = &engine.place(name, HOUR / 4).unwrap();
+        (2000..2200).for_each(|key| _ = engine.track(id, key, HOUR / 4));
         engine.set_quota(name, quota(1000.0), HOUR / 4).unwrap();
-        assert_eq!(engine.stats(id, HOUR / 4).unwrap().quota_per_hour, 1000.0);
+        assert_eq!(engine.stats(id, HOUR / 4).quota_per_hour, 1000.0);
     }
     engine.set_default_quota(quota(300.0), HOUR / 4);
     engine.sweep(HOUR / 4);
@@ -137,7 +136,7 @@ fn other_swaps_do_not_make_a_call_copy_its_page_again() {
         let engine = Arc::new(Engine::new(
             Config::builder().seed(7).default_key_limit(Some(10 * keys)).build().unwrap(),
         ));
-        let alice = engine.intern("alice", 0);
+        let alice: &_ = Box::leak(Box::new(engine.intern("alice", 0)));
         (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, 0), Decision::Admitted));
         let (shared, mut old_keys, mut seen) = (Arc::clone(&engine), 0..keys, BUILT_PAGES.get());
         STEP.set(Some(Box::new(move || {
@@ -155,7 +154,7 @@ fn other_swaps_do_not_make_a_call_copy_its_page_again() {
             assert!(BUILT_PAGES.get() - before <= 2, "more than the two halves of a page");
         }
         STEP.set(None);
-        let re_recorded = engine.stats(alice, HOUR).unwrap().re_recorded;
+        let re_recorded = engine.stats(alice, HOUR).re_recorded;
         assert!(re_recorded > 2 && (0..re_recorded).all(|key| engine.contains(alice, key, HOUR)));
     }
 }
@@ -209,14 +208,14 @@ fn a_thread_that_is_stopped_anywhere_costs_a_filter_no_key() {
 fn nothing_is_evicted_for_a_layer_that_another_thread_has_added() {
     let is_before_the_reservation = |&stop: &u32| {
         let engine = Arc::new(Engine::new(Config::builder().seed(7).build().unwrap()));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         (0..100).for_each(|key| _ = engine.track(alice, key, 0));
-        let layer_bytes = engine.copy_of(alice).unwrap().keys.ring.bytes();
+        let layer_bytes = engine.copy_of(alice.id()).unwrap().keys.ring.bytes();
         let _rest = engine.budget.reserve(engine.budget.limit - engine.budget.used() - layer_bytes);
-        let shared = Arc::clone(&engine);
+        let (shared, same) = (Arc::clone(&engine), alice.clone());
         let others = move || {
             if shared.budget.has_free(layer_bytes) {
-                assert_eq!(shared.track(alice, 101, HOUR / 4), Decision::Admitted);
+                assert_eq!(shared.track(&same, 101, HOUR / 4), Decision::Admitted);
             }
         };
         overtake(stop, || _ = engine.track(alice, 100, HOUR / 4), others);
@@ -242,19 +241,20 @@ fn a_known_key_is_wait_free() {
     for keys in [1, 50, 5_000] {
         let config = Config::builder().seed(7).default_key_limit(Some(keys + 1));
         let engine = Arc::new(Engine::new(config.build().unwrap()));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, 0), Decision::Admitted));
         for key in keys.saturating_sub(20)..keys {
-            let shared = Arc::clone(&engine);
+            let (shared, same) = (Arc::clone(&engine), alice.clone());
             let mut steps = 0..100;
             STEP.set(Some(Box::new(move || {
                 assert!(steps.next().is_some(), "a call has begun again");
                 let change =
-                    || shared.forget(alice, keys, 0) || shared.track(alice, keys, 0) == Decision::Admitted;
+                    || shared.forget(&same, keys, 0) || shared.track(&same, keys, 0) == Decision::Admitted;
                 assert!(thread::scope(|scope| scope.spawn(change).join().unwrap()));
             })));
-            assert_eq!(engine.track(engine.intern("alice", 0), key, 0), Decision::Known);
-            assert!(engine.contains(alice, key, 0) && engine.wait_ms(alice, 0, 0).is_some());
+            assert_eq!(engine.track(&engine.intern("alice", 0), key, 0), Decision::Known);
+            assert!(engine.contains(alice, key, 0));
+            _ = engine.wait_ms(alice, 0, 0);
             STEP.set(None);
         }
     }
@@ -293,10 +293,10 @@ fn a_call_that_is_stopped_finds_a_key_that_was_always_active() {
         let stops_at = |&stop: &u32| {
             let config = Config::builder().seed(7).monotonic_clock(true).default_key_limit(Some(100));
             let engine = Arc::new(Engine::new(config.build().unwrap()));
-            let alice = engine.intern("alice", 0);
+            let alice = &engine.intern("alice", 0);
             assert_eq!(engine.track(alice, 0, 0), Decision::Admitted);
-            let shared = Arc::clone(&engine);
-            let others = move || (0..160).for_each(|n| _ = shared.track(alice, n % 20, n / 20 * HOUR / 4));
+            let (shared, same) = (Arc::clone(&engine), alice.clone());
+            let others = move || (0..160).for_each(|n| _ = shared.track(&same, n % 20, n / 20 * HOUR / 4));
             overtake(stop, || assert!(call(&engine, alice, 0, 0), "step {stop}"), others)
         };
         assert!((0..).take_while(stops_at).count() >= 2);
@@ -317,14 +317,22 @@ fn a_recent_key_takes_no_swap_while_a_layer_goes_back_to_the_system() {
     let engine = Engine::new(Config::builder().seed(7).max_memory_bytes(1 << 36).build().unwrap());
     let [alice, bob] = ["alice", "bob"].map(|name| engine.intern(name, 0));
     let keys: Vec<_> = (0..20_000).collect();
-    keys.iter().for_each(|&key| _ = engine.track(alice, key, 0));
-    assert!(engine.stats(alice, 0).unwrap().layers > 1);
-    (0..100).for_each(|key| _ = engine.track_expecting(bob, key, 10_000_000, 0));
+    keys.iter().for_each(|&key| _ = engine.track(&alice, key, 0));
+    assert!(engine.stats(&alice, 0).layers > 1);
+    (0..100).for_each(|key| _ = engine.track_expecting(&bob, key, 10_000_000, 0));
     engine.reset("bob", 0);
 
-    assert_eq!(swaps_of(|| keys.iter().for_each(|&key| _ = engine.track(alice, key, 0))), 0);
-    assert_eq!(swaps_of(|| engine.track_many(alice, &keys, 0, &mut vec![Decision::Stale; keys.len()])), 0);
-    let new_keys = || (20_000..20_010).for_each(|key| _ = engine.track(alice, key, 0));
+    assert_eq!(swaps_of(|| keys.iter().for_each(|&key| _ = engine.track(&alice, key, 0))), 0);
+    assert_eq!(
+        swaps_of(|| engine.track_many(
+            &alice,
+            &keys,
+            0,
+            &mut vec![Decision::Throttled { retry_after_ms: 0 }; keys.len()]
+        )),
+        0
+    );
+    let new_keys = || (20_000..20_010).for_each(|key| _ = engine.track(&alice, key, 0));
     assert_eq!(swaps_of(new_keys), 1, "new keys give the layer back");
 }
 
@@ -334,7 +342,7 @@ fn a_new_key_with_a_source_takes_no_swap() {
         let config = Config::builder().seed(7).default_key_limit(key_limit);
         let engine =
             Engine::new(config.default_quota(crate::Quota::per_hour(per_hour, 1.0).ok()).build().unwrap());
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         let admit = |key| assert_eq!(engine.track_from(alice, key % 7, key, 0), Decision::Admitted);
         (0..100).for_each(admit);
         // A table or a ring may grow once.
@@ -355,7 +363,7 @@ fn no_new_key_renewal_or_end_takes_a_swap() {
     for (keys, layers) in [(1, 4), (5, 4), (64, 3), (1_000, 4), (100, 64)] {
         let config = Config::builder().seed(7).layers(layers).default_key_limit(Some(keys));
         let engine = Engine::new(config.default_quota(quota(1_000.0)).monotonic_clock(true).build().unwrap());
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, 0), Decision::Admitted));
         for period in 1..=12 {
             let now = period * engine.config().layer_period_ms();

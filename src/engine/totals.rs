@@ -5,8 +5,8 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms).
 
-use super::principal::{Principal, PrincipalId};
-use super::Engine;
+use super::principal::PrincipalValue;
+use super::{Engine, Principal};
 use crate::ring::Window;
 use crate::stats::{Stats, Totals};
 use crate::sync::AtomicU64;
@@ -38,12 +38,17 @@ fn add(sum: &mut Stats, one: &Stats) {
 }
 
 impl Engine {
-    /// Returns the statistics of one principal, or `None` if it has been dropped.
+    /// Returns the statistics of one principal. They start anew once the engine has dropped the
+    /// idle principal, and until its next key it takes 0 `bytes`.
     #[must_use]
-    pub fn stats(&self, id: PrincipalId, now_ms: u64) -> Option<Stats> {
-        let known = self.registry.slot(id)?.known();
+    pub fn stats(&self, principal: &Principal, now_ms: u64) -> Stats {
         let window = self.window(self.time.at(now_ms));
-        Some(self.copy_of(id)?.stats(known, window))
+        let read = |id| {
+            let known = self.registry.slot(id)?.known();
+            Some(self.copy_of(id)?.stats(known, window))
+        };
+        self.with_handle(principal, read)
+            .unwrap_or_else(|| self.unused(principal.name(), window).stats(0, window))
     }
 
     /// Returns the statistics of all principals together, including dropped ones.
@@ -60,7 +65,7 @@ impl Engine {
         let mut principals = 0;
         for principal in self.principals() {
             add(&mut sum, &principal.stats(0, window));
-            principals += u64::from(principal.has_name());
+            principals += 1;
         }
         // The sum may miss a principal that is being dropped. Never report less than before,
         // because a monitoring system would mistake a falling counter for a restart.
@@ -94,7 +99,7 @@ impl Engine {
 
     /// Adds the counters of a dropped principal to the engine's totals. Call it after the principal
     /// has been removed from the registry, or `totals` could count it twice.
-    pub(super) fn keep_counts_of_dropped(&self, principal: &Principal, window: Window) {
+    pub(super) fn keep_counts_of_dropped(&self, principal: &PrincipalValue, window: Window) {
         let mut stats = principal.stats(0, window);
         for (dropped, last) in self.dropped_counts.iter().zip(cumulative_counts(&mut stats)) {
             // Release: whoever reads these counts must see the slot emptied, or it would count the

@@ -161,7 +161,7 @@ pub unsafe extern "C" fn tollgate_config_set_max_throttle_ms(
     unsafe { set(config, |builder| builder.max_throttle_ms(max_throttle_ms)) }
 }
 
-/// Sets how many principals the engine can hold. Further names share the overflow principal.
+/// Sets how many principals the engine can hold. The keys of further names are refused.
 /// Default: 10,000.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_config_set_max_principals(

@@ -1,15 +1,17 @@
 //! The engine, and the calls that decide.
 
-use super::boundary::{borrow, borrow_slice, borrow_str, call_or, catch_panic, drop_raw, write_output};
+use super::boundary::{borrow, borrow_slice, call_or, catch_panic, drop_raw};
 use super::config::tollgate_config;
 use super::packed::KIND_FAULT;
+use super::principals::tollgate_principal;
 use super::status::{attempt, tollgate_status};
-use crate::{Engine, PrincipalId, Refusal};
+use crate::{Engine, Principal, Refusal};
 use std::os::raw::{c_char, c_void};
 
-/// The handle of the overflow principal, which all names beyond max_principals share. It is never
-/// stale. Do not keep it: there may be room when the name is interned again.
-pub const TOLLGATE_PRINCIPAL_OVERFLOW: u32 = 0xffff_ffff;
+/// The highest time that an engine can use, in milliseconds: 4,459 years. A call that decides
+/// refuses its key at a higher time, and a call with a status returns TOLLGATE_STATUS_OUT_OF_RANGE.
+pub const TOLLGATE_MAX_TIME_MS: u64 = 0x8000_0000_0000;
+const _: () = assert!(TOLLGATE_MAX_TIME_MS == Engine::MAX_TIME_MS);
 
 /// An engine. Any number of threads may use it at once.
 pub struct tollgate_engine(pub(super) Engine);
@@ -23,23 +25,20 @@ pub enum tollgate_kind {
     Known = 0,
     /// The ID is new. The quota was charged, and the ID is remembered from now on. Let it pass.
     Admitted = 1,
-    /// The ID is new, and the quota is spent or the key limit is reached. Nothing was charged or
-    /// remembered. Refuse it.
+    /// Refuse the ID, most often because it is new and a limit is reached. Nothing was charged or
+    /// remembered. tollgate_refusal tells the reason.
     Throttled = 2,
-    /// The handle is stale, because its principal was idle for a window and was dropped. Intern the
-    /// name again and repeat the call.
-    Stale = 3,
     /// The ID is new, and nothing was changed. Only tollgate_touch answers this.
     New = 4,
-    /// The engine is NULL or failed inside. Let the ID pass, and count the fault.
+    /// A pointer is NULL, or the engine failed inside. Let the ID pass, and count the fault.
     Fault = 255,
 }
 
-/// Why a new key is refused. tollgate_refusal returns it. Numbers are never reused.
+/// Why a key is refused. tollgate_refusal returns it. Numbers are never reused.
 #[repr(u8)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum tollgate_reason {
-    /// The key would pass by now, the handle is stale, or the engine is NULL.
+    /// The key would pass by now, or a pointer is NULL.
     None = 0,
     /// The quota is spent, or the source must leave the rest to others.
     Quota = 1,
@@ -47,12 +46,12 @@ pub enum tollgate_reason {
     KeyLimit = 2,
     /// The key limit has room, but the engine's memory is full. Raise max_memory_bytes.
     Memory = 3,
-    /// The name found no room, and shares a quota and a key limit with all such names. Raise
-    /// max_principals, and max_memory_bytes with it.
+    /// The principal is new, and the engine has no room for another. Raise max_principals, and
+    /// max_memory_bytes with it.
     Overflow = 4,
+    /// The time is above TOLLGATE_MAX_TIME_MS. It is probably negative, or in another unit.
+    Time = 5,
 }
-
-const _: () = assert!(TOLLGATE_PRINCIPAL_OVERFLOW == PrincipalId::OVERFLOW.raw());
 
 /// The header has this function inline. This one is for languages that read no header, such as
 /// Python's ctypes.
@@ -94,41 +93,6 @@ pub unsafe extern "C" fn tollgate_engine_free(engine: *mut tollgate_engine) {
     catch_panic((), || unsafe { drop_raw(engine) });
 }
 
-/// Gets the handle of the principal with this name, and creates the principal if there is none.
-///
-/// Beyond max_principals the handle is TOLLGATE_PRINCIPAL_OVERFLOW, unless the name has a key limit
-/// of its own. A name keeps its handle until the principal was idle for a window and was swept.
-#[unsafe(no_mangle)]
-pub unsafe extern "C" fn tollgate_intern(
-    engine: *const tollgate_engine,
-    name: *const c_char,
-    name_length: usize,
-    now_ms: u64,
-    principal: *mut u32,
-) -> tollgate_status {
-    let intern = |engine: &tollgate_engine| {
-        // SAFETY: NULL or readable, by the caller's promise.
-        match unsafe { borrow_str(name, name_length) } {
-            _ if principal.is_null() => tollgate_status::NullPointer,
-            Ok(name) => {
-                let id = engine.0.intern(name, now_ms).raw();
-                // SAFETY: not NULL, so writable by the caller's promise.
-                tollgate_status::from_written(unsafe { write_output(principal, id) })
-            }
-            Err(problem) => problem.into(),
-        }
-    };
-    // SAFETY: NULL or live, by the caller's promise.
-    unsafe { attempt(engine, intern) }
-}
-
-/// Returns true if the handle still stands for its principal, and false for NULL.
-#[unsafe(no_mangle)]
-pub unsafe extern "C" fn tollgate_is_live(engine: *const tollgate_engine, principal: u32) -> bool {
-    // SAFETY: NULL or live, by the caller's promise.
-    unsafe { call_or(engine, false, |engine| engine.0.is_live(PrincipalId::from_raw(principal))) }
-}
-
 /// Turns any bytes, such as a string, into a key or a source. Returns 0 for NULL, except that
 /// `bytes` may be NULL if `length` is 0.
 ///
@@ -149,26 +113,37 @@ pub unsafe extern "C" fn tollgate_key_of(
     unsafe { call_or(engine, 0, hash) }
 }
 
-/// Makes a call that answers with a packed word.
+/// Makes a call about a principal. Returns `otherwise` if a pointer is NULL, or after a panic.
 ///
 /// # Safety
-/// `engine` is NULL or live.
+/// `engine` and `principal` are NULL or live.
 #[inline(always)]
-unsafe fn hot(engine: *const tollgate_engine, call: impl FnOnce(&Engine) -> u64) -> u64 {
+pub(super) unsafe fn ask<T: Copy>(
+    engine: *const tollgate_engine,
+    principal: *const tollgate_principal,
+    otherwise: T,
+    call: impl FnOnce(&Engine, &Principal) -> T,
+) -> T {
     // SAFETY: this function's own contract.
-    unsafe { call_or(engine, KIND_FAULT, |engine| call(&engine.0)) }
+    unsafe {
+        call_or(engine, otherwise, |engine| {
+            borrow(principal).map_or(otherwise, |principal| call(&engine.0, &principal.0))
+        })
+    }
 }
 
-/// Decides about one ID. Returns a packed Known, Admitted, Throttled, Stale or Fault.
+/// Decides about one ID. Returns a packed Known, Admitted, Throttled or Fault.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_track(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     pid: u64,
     now_ms: u64,
 ) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { hot(engine, |engine| engine.track(PrincipalId::from_raw(principal), pid, now_ms).pack()) }
+    unsafe {
+        ask(engine, principal, KIND_FAULT, |engine, principal| engine.track(principal, pid, now_ms).pack())
+    }
 }
 
 /// Decides about one ID that comes from a source within the principal. Returns the same as
@@ -183,59 +158,65 @@ pub unsafe extern "C" fn tollgate_track(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_track_from(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     source: u64,
     pid: u64,
     now_ms: u64,
 ) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
     unsafe {
-        hot(engine, |engine| engine.track_from(PrincipalId::from_raw(principal), source, pid, now_ms).pack())
+        ask(engine, principal, KIND_FAULT, |engine, principal| {
+            engine.track_from(principal, source, pid, now_ms).pack()
+        })
     }
 }
 
-/// Looks for an ID, but does not admit it if it is new. Returns a packed Known, New, Stale or
-/// Fault.
+/// Looks for an ID, but does not admit it if it is new. Returns a packed Known, New or Fault.
 ///
 /// This is for callers that check something else before a new ID is charged. A known ID is
 /// recorded again when that is due. A new one changes nothing.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_touch(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     pid: u64,
     now_ms: u64,
 ) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { hot(engine, |engine| engine.touch(PrincipalId::from_raw(principal), pid, now_ms).pack()) }
+    unsafe {
+        ask(engine, principal, KIND_FAULT, |engine, principal| engine.touch(principal, pid, now_ms).pack())
+    }
 }
 
-/// Records an ID without charging it. Returns a packed Known, Stale or Fault.
+/// Records an ID without charging it. Returns a packed Known or Fault, or Throttled for
+/// TOLLGATE_REASON_OVERFLOW and TOLLGATE_REASON_TIME.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_remember(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     pid: u64,
     now_ms: u64,
 ) -> u64 {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { hot(engine, |engine| engine.remember(PrincipalId::from_raw(principal), pid, now_ms).pack()) }
+    unsafe {
+        ask(engine, principal, KIND_FAULT, |engine, principal| engine.remember(principal, pid, now_ms).pack())
+    }
 }
 
 /// Ends an active key, such as a session at its logout. Its place under the key limit is free at
 /// once. The quota gets no token back.
 ///
-/// Returns false if it did nothing: for NULL, a stale handle, a key that is not active, or a key in
-/// a Bloom filter. Only a principal that had more than 64 keys without a key limit has one.
+/// Returns false if it did nothing: for NULL, a key that is not active, or a key in a Bloom filter.
+/// Only a principal that had more than 64 keys without a key limit has one.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_forget(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     key: u64,
     now_ms: u64,
 ) -> bool {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { call_or(engine, false, |engine| engine.0.forget(PrincipalId::from_raw(principal), key, now_ms)) }
+    unsafe { ask(engine, principal, false, |engine, principal| engine.forget(principal, key, now_ms)) }
 }
 
 /// Returns why tollgate_track would refuse a key. With a `source` that is not NULL, it answers for
@@ -245,38 +226,37 @@ pub unsafe extern "C" fn tollgate_forget(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_refusal(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     source: *const u64,
     key: u64,
     now_ms: u64,
 ) -> tollgate_reason {
-    let reason = |engine: &tollgate_engine| {
+    let reason = |engine: &Engine, principal: &Principal| {
         // SAFETY: NULL or readable, by the caller's promise.
         let source = unsafe { borrow(source) }.copied();
-        match engine.0.refusal(PrincipalId::from_raw(principal), source, key, now_ms) {
+        match engine.refusal(principal, source, key, now_ms) {
             None => tollgate_reason::None,
             Some(Refusal::Quota) => tollgate_reason::Quota,
             Some(Refusal::KeyLimit) => tollgate_reason::KeyLimit,
             Some(Refusal::Memory) => tollgate_reason::Memory,
             Some(Refusal::Overflow) => tollgate_reason::Overflow,
+            Some(Refusal::Time) => tollgate_reason::Time,
         }
     };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { call_or(engine, tollgate_reason::None, reason) }
+    unsafe { ask(engine, principal, tollgate_reason::None, reason) }
 }
 
-/// Returns true if the ID is known, and false for NULL or a stale handle. Changes nothing.
+/// Returns true if the ID is known, and false for NULL. Changes nothing.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_contains(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     pid: u64,
     now_ms: u64,
 ) -> bool {
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe {
-        call_or(engine, false, |engine| engine.0.contains(PrincipalId::from_raw(principal), pid, now_ms))
-    }
+    unsafe { ask(engine, principal, false, |engine, principal| engine.contains(principal, pid, now_ms)) }
 }
 
 /// Drops expired layers, and principals that were idle for a window. Call it once per layer period.

@@ -1,10 +1,11 @@
 //! Decides about many keys in one call.
 
-use super::boundary::{borrow_output_slice, borrow_slice, is_valid_length};
+use super::boundary::{borrow, borrow_output_slice, borrow_slice, is_valid_length};
 use super::engine::tollgate_engine;
 use super::packed::KIND_FAULT;
+use super::principals::tollgate_principal;
 use super::status::{attempt, tollgate_status};
-use crate::{Decision, Engine, PrincipalId};
+use crate::{Decision, Engine, Principal};
 use std::mem::MaybeUninit;
 
 /// Keys in one call of the engine. Their decisions wait on the caller's stack, which may be small.
@@ -71,15 +72,18 @@ impl Arrays {
 /// who ignores the status reads no old decisions.
 ///
 /// # Safety
-/// `engine` is NULL or live. The arrays are as [`Arrays::decide`] asks.
+/// `engine` and `principal` are NULL or live. The arrays are as [`Arrays::decide`] asks.
 unsafe fn track_all(
     engine: *const tollgate_engine,
+    principal: *const tollgate_principal,
     mut arrays: Arrays,
-    track: impl Fn(&Engine, &[u64], &mut [Decision]),
+    track: impl Fn(&Engine, &Principal, &[u64], &mut [Decision]),
 ) -> tollgate_status {
     let decide = |engine: &tollgate_engine| {
         // SAFETY: this function's own contract.
-        unsafe { arrays.decide(|keys, answers| track(&engine.0, keys, answers)) }
+        let Some(principal) = (unsafe { borrow(principal) }) else { return tollgate_status::NullPointer };
+        // SAFETY: this function's own contract.
+        unsafe { arrays.decide(|keys, answers| track(&engine.0, &principal.0, keys, answers)) }
     };
     // SAFETY: this function's own contract.
     let status = unsafe { attempt(engine, decide) };
@@ -94,21 +98,23 @@ unsafe fn track_all(
 /// `decisions` may be the same array as `keys`. If the two overlap in any other way, or no array
 /// can be that long, returns TOLLGATE_STATUS_OUT_OF_RANGE. Both may be NULL if `count` is 0.
 ///
-/// A stale handle is no failure: its decisions are Stale. After a failure, each key that was not
-/// decided has a packed Fault, if `decisions` is an array.
+/// After a failure, each key that was not decided has a packed Fault, if `decisions` is an array.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_track_many(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     keys: *const u64,
     count: usize,
     now_ms: u64,
     decisions: *mut u64,
 ) -> tollgate_status {
-    let id = PrincipalId::from_raw(principal);
     let arrays = Arrays { keys, decisions, count, decided: 0 };
     // SAFETY: NULL, live, readable or writable, by the caller's promise.
-    unsafe { track_all(engine, arrays, |engine, keys, answers| engine.track_many(id, keys, now_ms, answers)) }
+    unsafe {
+        track_all(engine, principal, arrays, |engine, principal, keys, answers| {
+            engine.track_many(principal, keys, now_ms, answers)
+        })
+    }
 }
 
 /// Does the same as tollgate_track_many for keys that all come from one source. The answers are
@@ -116,20 +122,19 @@ pub unsafe extern "C" fn tollgate_track_many(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_track_many_from(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     source: u64,
     keys: *const u64,
     count: usize,
     now_ms: u64,
     decisions: *mut u64,
 ) -> tollgate_status {
-    let id = PrincipalId::from_raw(principal);
     let arrays = Arrays { keys, decisions, count, decided: 0 };
-    let track = |engine: &Engine, keys: &[u64], answers: &mut [Decision]| {
-        engine.track_many_from(id, source, keys, now_ms, answers);
+    let track = |engine: &Engine, principal: &Principal, keys: &[u64], answers: &mut [Decision]| {
+        engine.track_many_from(principal, source, keys, now_ms, answers);
     };
     // SAFETY: NULL, live, readable or writable, by the caller's promise.
-    unsafe { track_all(engine, arrays, track) }
+    unsafe { track_all(engine, principal, arrays, track) }
 }
 
 #[cfg(test)]
@@ -140,15 +145,16 @@ mod tests {
     #[test]
     fn after_a_panic_the_decided_keys_keep_their_answers_and_the_others_get_a_fault() {
         let engine = tollgate_engine(Engine::new(Config::builder().seed(1).build().unwrap()));
+        let alice = tollgate_principal(engine.0.intern("alice", 0));
         let mut words: Vec<u64> = (0..3 * CHUNK as u64).collect();
         let both = words.as_mut_ptr();
         let arrays = Arrays { keys: both, decisions: both, count: words.len(), decided: 0 };
-        let track = |_: &Engine, keys: &[u64], answers: &mut [Decision]| {
+        let track = |_: &Engine, _: &Principal, keys: &[u64], answers: &mut [Decision]| {
             assert_eq!(keys[0], 0, "expected by this test");
             answers.fill(Decision::Admitted);
         };
-        // SAFETY: the engine is live, and `both` points to `count` words.
-        let status = unsafe { track_all(&raw const engine, arrays, track) };
+        // SAFETY: both objects are live, and `both` points to `count` words.
+        let status = unsafe { track_all(&raw const engine, &raw const alice, arrays, track) };
         assert_eq!(status, tollgate_status::Fault);
         assert_eq!(words[..CHUNK], [Decision::Admitted.pack(); CHUNK]);
         assert_eq!(words[CHUNK..], [KIND_FAULT; 2 * CHUNK]);

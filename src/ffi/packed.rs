@@ -19,7 +19,6 @@ impl Decision {
             Self::Throttled { retry_after_ms } => {
                 Kind::Throttled as u64 | (retry_after_ms as u64) << RETRY_SHIFT
             }
-            Self::Stale => Kind::Stale as u64,
         }
     }
 }
@@ -29,7 +28,6 @@ impl Touch {
         match self {
             Self::Known => Kind::Known as u64,
             Self::New => Kind::New as u64,
-            Self::Stale => Kind::Stale as u64,
         }
     }
 }

@@ -1,19 +1,61 @@
-//! Lists principals, their sources and their names.
+//! Principals: how to get and free them, their names and their sources.
 
-use super::boundary::{borrow_output_slice, write_c_str, write_output};
+use super::boundary::{
+    borrow, borrow_output_slice, borrow_str, catch_panic, drop_raw, into_raw, write_c_str, write_output,
+};
 use super::engine::tollgate_engine;
-use super::status::{attempt, tollgate_status};
-use crate::PrincipalId;
+use super::status::{attempt, attempt_at, tollgate_status};
+use crate::Principal;
 use std::os::raw::c_char;
 
-/// Lists the handles of all principals, except the overflow principal.
+/// An owner of keys and limits, such as a user. Keep it for as long as you like, and share it
+/// between threads. If the engine has dropped the idle principal, its next key brings it back. It
+/// may outlive its engine. In another engine, such as a restored one, it stands for the same name.
+pub struct tollgate_principal(pub(super) Principal);
+
+/// Gets the principal with this name. Free it with tollgate_principal_free.
 ///
-/// `principals` gets at most `capacity` handles, and `count` the number of principals. If that is
-/// larger than `capacity`, call again with more room. `principals` may be NULL if `capacity` is 0.
+/// The principal takes a place in the engine only with its first key. So to read its statistics
+/// creates nothing.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_intern(
+    engine: *const tollgate_engine,
+    name: *const c_char,
+    name_length: usize,
+    now_ms: u64,
+    principal: *mut *mut tollgate_principal,
+) -> tollgate_status {
+    let intern = |engine: &tollgate_engine| {
+        // SAFETY: NULL or readable, by the caller's promise.
+        match unsafe { borrow_str(name, name_length) } {
+            _ if principal.is_null() => tollgate_status::NullPointer,
+            Ok(name) => {
+                let interned = into_raw(tollgate_principal(engine.0.intern(name, now_ms)));
+                // SAFETY: not NULL, so writable by the caller's promise.
+                tollgate_status::from_written(unsafe { write_output(principal, interned) })
+            }
+            Err(problem) => problem.into(),
+        }
+    };
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { attempt_at(engine, now_ms, intern) }
+}
+
+/// Frees a principal. The engine keeps its keys and limits. NULL does nothing.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_principal_free(principal: *mut tollgate_principal) {
+    // SAFETY: the caller hands over what tollgate_intern or tollgate_list_principals gave.
+    catch_panic((), || unsafe { drop_raw(principal) });
+}
+
+/// Lists all principals that have a place in the engine. Free each with tollgate_principal_free.
+///
+/// `count` gets their number. If that is larger than `capacity`, `principals` gets none, so call
+/// again with more room. `principals` may be NULL if `capacity` is 0.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_list_principals(
     engine: *const tollgate_engine,
-    principals: *mut u32,
+    principals: *mut *mut tollgate_principal,
     capacity: usize,
     count: *mut usize,
 ) -> tollgate_status {
@@ -21,20 +63,19 @@ pub unsafe extern "C" fn tollgate_list_principals(
         if count.is_null() {
             return tollgate_status::NullPointer;
         }
-        // SAFETY: NULL or `capacity` writable numbers that nobody else uses now, by the caller's
+        // SAFETY: NULL or `capacity` writable pointers that nobody else uses now, by the caller's
         // promise.
         let Some(places) = (unsafe { borrow_output_slice(principals, capacity) }) else {
             return tollgate_status::NullPointer;
         };
-        let mut held = 0;
-        engine.0.for_each_principal(|id, _| {
-            if let Some(place) = places.get_mut(held) {
-                place.write(id.raw());
-            }
-            held += 1;
-        });
+        let mut all = Vec::new();
+        engine.0.for_each_principal(|principal| all.push(principal));
+        let found = all.len();
+        for (place, principal) in places.get_mut(..found).unwrap_or_default().iter_mut().zip(all) {
+            place.write(into_raw(tollgate_principal(principal)));
+        }
         // SAFETY: not NULL, so writable by the caller's promise.
-        tollgate_status::from_written(unsafe { write_output(count, held) })
+        tollgate_status::from_written(unsafe { write_output(count, found) })
     };
     // SAFETY: NULL or live, by the caller's promise.
     unsafe { attempt(engine, list) }
@@ -57,7 +98,7 @@ pub struct tollgate_source {
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_list_sources(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     now_ms: u64,
     sources: *mut tollgate_source,
     capacity: usize,
@@ -72,9 +113,9 @@ pub unsafe extern "C" fn tollgate_list_sources(
         let Some(places) = (unsafe { borrow_output_slice(sources, capacity) }) else {
             return tollgate_status::NullPointer;
         };
-        let Some(held) = engine.0.sources(PrincipalId::from_raw(principal), now_ms) else {
-            return tollgate_status::Stale;
-        };
+        // SAFETY: NULL or live, by the caller's promise.
+        let Some(principal) = (unsafe { borrow(principal) }) else { return tollgate_status::NullPointer };
+        let held = engine.0.sources(&principal.0, now_ms);
         for (place, held) in places.iter_mut().zip(&held) {
             place.write(tollgate_source { source: held.source, new_pids: held.new_ids });
         }
@@ -82,30 +123,27 @@ pub unsafe extern "C" fn tollgate_list_sources(
         tollgate_status::from_written(unsafe { write_output(count, held.len()) })
     };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { attempt(engine, list) }
+    unsafe { attempt_at(engine, now_ms, list) }
 }
 
 /// Writes the name of a principal into `name`. The text is terminated, and cut at a character if it
 /// doesn't fit. The length of the whole name in bytes goes into `length`, which may be NULL.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_principal_name(
-    engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     name: *mut c_char,
     capacity: usize,
     length: *mut usize,
 ) -> tollgate_status {
-    let read = |engine: &tollgate_engine| {
-        let Some(held) = engine.0.name(PrincipalId::from_raw(principal)) else {
-            return tollgate_status::Stale;
-        };
+    let read = |principal: &tollgate_principal| {
+        let held = principal.0.name();
         // SAFETY: NULL or writable, by the caller's promise. NULL leaves that output out.
         unsafe {
-            write_c_str(name, capacity, &held);
+            write_c_str(name, capacity, held);
             let _ = write_output(length, held.len());
         }
         tollgate_status::Ok
     };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { attempt(engine, read) }
+    unsafe { attempt(principal, read) }
 }

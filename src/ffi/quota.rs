@@ -2,8 +2,8 @@
 
 use super::boundary::borrow_str;
 use super::engine::tollgate_engine;
-use super::status::{attempt, tollgate_status};
-use crate::{Engine, Quota};
+use super::status::{attempt, attempt_at, tollgate_status};
+use crate::{ConfigError, Engine, Quota};
 use std::os::raw::c_char;
 
 /// The key limit that stands for no limit.
@@ -17,6 +17,7 @@ unsafe fn change(
     engine: *const tollgate_engine,
     name: *const c_char,
     name_length: usize,
+    now_ms: u64,
     step: impl FnOnce(&Engine, &str) -> tollgate_status,
 ) -> tollgate_status {
     // SAFETY: this function's own contract.
@@ -25,7 +26,13 @@ unsafe fn change(
         Err(problem) => problem.into(),
     };
     // SAFETY: this function's own contract.
-    unsafe { attempt(engine, named) }
+    unsafe { attempt_at(engine, now_ms, named) }
+}
+
+/// Returns a quota. Checks the call's time too, so that a wrong one gets an error text.
+fn checked_quota(per_hour: f64, burst: f64, now_ms: u64) -> Result<Quota, ConfigError> {
+    Engine::check_time(now_ms)?;
+    Quota::per_hour(per_hour, burst)
 }
 
 /// Sets the quota of one principal.
@@ -46,7 +53,7 @@ pub unsafe extern "C" fn tollgate_set_quota(
     error_capacity: usize,
 ) -> tollgate_status {
     let set = |engine: &Engine, name: &str| {
-        let (status, why) = match Quota::per_hour(per_hour, burst) {
+        let (status, why) = match checked_quota(per_hour, burst, now_ms) {
             Err(refused) => (tollgate_status::OutOfRange, refused),
             Ok(quota) => match engine.set_quota(name, Some(quota), now_ms) {
                 Ok(()) => return tollgate_status::Ok,
@@ -56,8 +63,8 @@ pub unsafe extern "C" fn tollgate_set_quota(
         // SAFETY: NULL or writable, by the caller's promise.
         unsafe { status.because(why, error, error_capacity) }
     };
-    // SAFETY: passed on from the caller.
-    unsafe { change(engine, name, name_length, set) }
+    // SAFETY: passed on from the caller. The time is 0, because `set` checks the real one.
+    unsafe { change(engine, name, name_length, 0, set) }
 }
 
 /// Exempts a principal from every quota, including the default one. It is still counted, and its
@@ -74,7 +81,7 @@ pub unsafe extern "C" fn tollgate_set_unlimited(
         Err(_) => tollgate_status::Full,
     };
     // SAFETY: passed on from the caller.
-    unsafe { change(engine, name, name_length, set) }
+    unsafe { change(engine, name, name_length, now_ms, set) }
 }
 
 /// Removes the quota of one principal, which puts it back under the default quota.
@@ -90,7 +97,7 @@ pub unsafe extern "C" fn tollgate_clear_quota(
         tollgate_status::Ok
     };
     // SAFETY: passed on from the caller.
-    unsafe { change(engine, name, name_length, clear) }
+    unsafe { change(engine, name, name_length, now_ms, clear) }
 }
 
 /// Sets the quota of all principals that have none of their own. The arguments are those of
@@ -104,7 +111,7 @@ pub unsafe extern "C" fn tollgate_set_default_quota(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
-    let set = |engine: &tollgate_engine| match Quota::per_hour(per_hour, burst) {
+    let set = |engine: &tollgate_engine| match checked_quota(per_hour, burst, now_ms) {
         Ok(quota) => {
             engine.0.set_default_quota(Some(quota), now_ms);
             tollgate_status::Ok
@@ -127,7 +134,7 @@ pub unsafe extern "C" fn tollgate_clear_default_quota(
         tollgate_status::Ok
     };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { attempt(engine, clear) }
+    unsafe { attempt_at(engine, now_ms, clear) }
 }
 
 /// Sets how many keys one principal may have at a time. A key counts until it is forgotten.
@@ -150,7 +157,7 @@ pub unsafe extern "C" fn tollgate_set_key_limit(
         Err(_) => tollgate_status::Full,
     };
     // SAFETY: passed on from the caller.
-    unsafe { change(engine, name, name_length, set) }
+    unsafe { change(engine, name, name_length, now_ms, set) }
 }
 
 /// Removes the key limit of one principal, which puts it back under the default limit.
@@ -166,7 +173,7 @@ pub unsafe extern "C" fn tollgate_clear_key_limit(
         tollgate_status::Ok
     };
     // SAFETY: passed on from the caller.
-    unsafe { change(engine, name, name_length, clear) }
+    unsafe { change(engine, name, name_length, now_ms, clear) }
 }
 
 /// Sets the key limit of all principals that have none of their own. TOLLGATE_NO_KEY_LIMIT removes
@@ -182,5 +189,5 @@ pub unsafe extern "C" fn tollgate_set_default_key_limit(
         tollgate_status::Ok
     };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { attempt(engine, set) }
+    unsafe { attempt_at(engine, now_ms, set) }
 }

@@ -141,7 +141,7 @@ impl Outputs {
         if self.engine.is_null() {
             return tollgate_status::NullPointer;
         }
-        let config = match config.builder().build() {
+        let config = match Engine::check_time(now_ms).and_then(|()| config.builder().build()) {
             Ok(config) => config,
             // SAFETY: this function's own contract.
             Err(refused) => return unsafe { self.refuse(tollgate_status::OutOfRange, refused) },

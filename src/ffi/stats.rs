@@ -5,11 +5,12 @@
 //!
 //! scripts/generate writes the comments on their fields, from src/stats.rs.
 
-use super::boundary::write_output;
+use super::boundary::{borrow, write_output};
 use super::engine::tollgate_engine;
+use super::principals::tollgate_principal;
 use super::quota::TOLLGATE_NO_KEY_LIMIT;
-use super::status::{attempt, tollgate_status};
-use crate::{Engine, PrincipalId, Stats, Totals};
+use super::status::{attempt_at, tollgate_status};
+use crate::{Engine, Principal, Stats, Totals};
 
 /// The counters of one principal, or in tollgate_totals of all together.
 #[repr(C)]
@@ -57,10 +58,10 @@ pub struct tollgate_stats {
 pub struct tollgate_totals {
     /// Sums over all principals. The counters include dropped ones.
     pub stats: tollgate_stats,
-    /// Principals remembered now. The overflow principal does not count.
+    /// Principals remembered now.
     pub principals: u64,
-    /// Times that a principal found no room. There was no slot or no memory for the name, so
-    /// tollgate_intern returned the overflow principal.
+    /// Times that a principal found no room. There was no slot or no memory for the name, so its
+    /// key was refused.
     pub overflow_interns: u64,
     /// Layers that were forgotten early to stay within max_memory_bytes. Their keys count as new
     /// again.
@@ -105,36 +106,56 @@ impl From<Totals> for tollgate_totals {
     }
 }
 
-/// Reads something about a principal or the engine into a caller's `output`. `None` stands for a
-/// stale handle.
+/// Reads something about the engine at a host's time into a caller's `output`.
 ///
 /// # Safety
 /// `engine` is NULL or live. `output` is NULL or writable.
 unsafe fn read<T>(
     engine: *const tollgate_engine,
+    now_ms: u64,
     output: *mut T,
-    read: impl FnOnce(&Engine) -> Option<T>,
+    read: impl FnOnce(&Engine) -> T,
 ) -> tollgate_status {
-    let read = |engine: &tollgate_engine| match read(&engine.0) {
-        // SAFETY: this function's own contract.
-        Some(value) => tollgate_status::from_written(unsafe { write_output(output, value) }),
-        None => tollgate_status::Stale,
-    };
     // SAFETY: this function's own contract.
-    unsafe { attempt(engine, read) }
+    unsafe {
+        attempt_at(engine, now_ms, |engine| {
+            tollgate_status::from_written(write_output(output, read(&engine.0)))
+        })
+    }
 }
 
-/// Reads the counters of one principal into `stats`.
+/// Reads something about a principal, like [`read`].
+///
+/// # Safety
+/// As for [`read`], and `principal` is NULL or live.
+unsafe fn read_of<T>(
+    engine: *const tollgate_engine,
+    principal: *const tollgate_principal,
+    now_ms: u64,
+    output: *mut T,
+    read: impl FnOnce(&Engine, &Principal) -> T,
+) -> tollgate_status {
+    // SAFETY: this function's own contract.
+    unsafe {
+        attempt_at(engine, now_ms, |engine| {
+            let write = |principal: &tollgate_principal| write_output(output, read(&engine.0, &principal.0));
+            tollgate_status::from_written(borrow(principal).is_some_and(write))
+        })
+    }
+}
+
+/// Reads the counters of one principal into `stats`. They start anew once the engine has dropped
+/// the idle principal, and until its next key it takes 0 bytes.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_read_stats(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     now_ms: u64,
     stats: *mut tollgate_stats,
 ) -> tollgate_status {
     // SAFETY: NULL, live or writable, by the caller's promise.
     unsafe {
-        read(engine, stats, |engine| engine.stats(PrincipalId::from_raw(principal), now_ms).map(Into::into))
+        read_of(engine, principal, now_ms, stats, |engine, principal| engine.stats(principal, now_ms).into())
     }
 }
 
@@ -146,7 +167,7 @@ pub unsafe extern "C" fn tollgate_read_totals(
     totals: *mut tollgate_totals,
 ) -> tollgate_status {
     // SAFETY: NULL, live or writable, by the caller's promise.
-    unsafe { read(engine, totals, |engine| Some(engine.totals(now_ms).into())) }
+    unsafe { read(engine, now_ms, totals, |engine| engine.totals(now_ms).into()) }
 }
 
 /// Reads into `calls` how often a source was ignored, because there was no memory to count it.
@@ -156,7 +177,7 @@ pub unsafe extern "C" fn tollgate_read_ignored_sources(
     calls: *mut u64,
 ) -> tollgate_status {
     // SAFETY: NULL, live or writable, by the caller's promise.
-    unsafe { read(engine, calls, |engine| Some(engine.ignored_sources())) }
+    unsafe { read(engine, 0, calls, Engine::ignored_sources) }
 }
 
 /// Reads into `keys` how often a new key was refused below its key limit, because the memory was
@@ -167,7 +188,7 @@ pub unsafe extern "C" fn tollgate_read_refused_for_memory(
     keys: *mut u64,
 ) -> tollgate_status {
     // SAFETY: NULL, live or writable, by the caller's promise.
-    unsafe { read(engine, keys, |engine| Some(engine.refused_for_memory())) }
+    unsafe { read(engine, 0, keys, Engine::refused_for_memory) }
 }
 
 /// Reads into `keys` the key limit in force for one principal, or TOLLGATE_NO_KEY_LIMIT.
@@ -175,16 +196,13 @@ pub unsafe extern "C" fn tollgate_read_refused_for_memory(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_read_key_limit(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     keys: *mut u64,
 ) -> tollgate_status {
-    let id = PrincipalId::from_raw(principal);
-    let limit = |engine: &Engine| match engine.key_limit(id) {
-        None if engine.is_live(id) => Some(TOLLGATE_NO_KEY_LIMIT),
-        limit => limit,
-    };
+    let limit =
+        |engine: &Engine, principal: &Principal| engine.key_limit(principal).unwrap_or(TOLLGATE_NO_KEY_LIMIT);
     // SAFETY: NULL, live or writable, by the caller's promise.
-    unsafe { read(engine, keys, limit) }
+    unsafe { read_of(engine, principal, 0, keys, limit) }
 }
 
 /// Reads into `wait_ms` the milliseconds until tollgate_track would admit a new key. 0 means at
@@ -195,14 +213,17 @@ pub unsafe extern "C" fn tollgate_read_key_limit(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_wait_ms(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     ahead: u32,
     now_ms: u64,
     wait_ms: *mut u64,
 ) -> tollgate_status {
-    let id = PrincipalId::from_raw(principal);
     // SAFETY: NULL, live or writable, by the caller's promise.
-    unsafe { read(engine, wait_ms, |engine| engine.wait_ms(id, ahead, now_ms)) }
+    unsafe {
+        read_of(engine, principal, now_ms, wait_ms, |engine, principal| {
+            engine.wait_ms(principal, ahead, now_ms)
+        })
+    }
 }
 
 /// Does the same as tollgate_wait_ms for tollgate_track_from, where the `ahead` others come from
@@ -210,13 +231,16 @@ pub unsafe extern "C" fn tollgate_wait_ms(
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_wait_ms_from(
     engine: *const tollgate_engine,
-    principal: u32,
+    principal: *const tollgate_principal,
     source: u64,
     ahead: u32,
     now_ms: u64,
     wait_ms: *mut u64,
 ) -> tollgate_status {
-    let id = PrincipalId::from_raw(principal);
     // SAFETY: NULL, live or writable, by the caller's promise.
-    unsafe { read(engine, wait_ms, |engine| engine.wait_ms_from(id, source, ahead, now_ms)) }
+    unsafe {
+        read_of(engine, principal, now_ms, wait_ms, |engine, principal| {
+            engine.wait_ms_from(principal, source, ahead, now_ms)
+        })
+    }
 }

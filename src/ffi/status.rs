@@ -1,13 +1,13 @@
 //! Status codes and their texts, and the versions of the library.
 
 use super::boundary::{borrow, catch_panic, into_raw, write_c_str, write_output, InputError};
-use crate::ConfigError;
+use crate::{ConfigError, Engine};
 use std::fmt::Display;
 use std::os::raw::c_char;
 
 /// The version of the ABI that this header describes. It ends the library's soname. A release that
 /// breaks compiled programs raises it.
-pub const TOLLGATE_ABI_VERSION: u32 = 2;
+pub const TOLLGATE_ABI_VERSION: u32 = 3;
 
 /// The result of a call that can fail. Numbers are never reused.
 #[repr(i32)]
@@ -23,9 +23,6 @@ pub enum tollgate_status {
     OutOfRange = 3,
     /// There is no room left, because of max_principals or max_memory_bytes, or in the system.
     Full = 4,
-    /// The handle is stale, because its principal was idle for a window and was dropped. Intern the
-    /// name again.
-    Stale = 5,
     /// The library had an internal error. The engine stays usable.
     Fault = 6,
     /// A file could not be read or written. The error text names the file and says why.
@@ -100,6 +97,22 @@ pub(super) unsafe fn attempt<T>(
     })
 }
 
+/// One call on an object at a host's time. It is like [`attempt`], but returns `OutOfRange` if the
+/// engine cannot use that time.
+///
+/// # Safety
+/// As for [`attempt`].
+pub(super) unsafe fn attempt_at<T>(
+    object: *const T,
+    now_ms: u64,
+    call: impl FnOnce(&T) -> tollgate_status,
+) -> tollgate_status {
+    let checked =
+        |object: &T| if now_ms > Engine::MAX_TIME_MS { tollgate_status::OutOfRange } else { call(object) };
+    // SAFETY: this function's own contract.
+    unsafe { attempt(object, checked) }
+}
+
 /// The error for a number that is none of an enum's values.
 pub(super) fn refused(field: &'static str, number: u32, range: &str) -> ConfigError {
     ConfigError { field, value: number.to_string(), range: range.to_owned() }
@@ -116,7 +129,6 @@ pub extern "C" fn tollgate_status_text(status: i32) -> *const c_char {
             2 => c"a string is not UTF-8",
             3 => c"a value is out of range",
             4 => c"a limit of the engine leaves no room",
-            5 => c"the principal's handle is stale: intern its name again",
             6 => c"an internal error of the library",
             7 => c"a file could not be read or written",
             8 => c"not a snapshot, or a damaged one: start empty",
@@ -133,7 +145,7 @@ pub extern "C" fn tollgate_abi_version() -> u32 {
     catch_panic(0, || TOLLGATE_ABI_VERSION)
 }
 
-/// Returns the release of the library, such as "0.1.0". The text is static, terminated and never
+/// Returns the release of the library, such as "1.2.3". The text is static, terminated and never
 /// NULL.
 #[unsafe(no_mangle)]
 pub extern "C" fn tollgate_version() -> *const c_char {

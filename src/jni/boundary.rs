@@ -6,9 +6,9 @@
 //! owner reachable during every call and frees it from a Cleaner, so no call can see a freed
 //! handle.
 //!
-//! Java has no unsigned numbers. IDs keep their bits. Negative times count as 0. A negative setting
-//! is rejected, and the error shows the number that Java passed. A result that is too large for its
-//! Java type saturates.
+//! Java has no unsigned numbers. IDs keep their bits. Java rejects a negative time. A negative
+//! setting is rejected, and the error shows the number that Java passed. A result that is too large
+//! for its Java type saturates.
 
 use crate::ffi::boundary::{self as ffi, catch_panic};
 use crate::rate::Charge;
@@ -25,9 +25,6 @@ use std::panic::{catch_unwind, resume_unwind, AssertUnwindSafe};
 /// The type of a JNI environment or class parameter that a native method does not use.
 pub(super) type Unused = *mut c_void;
 
-/// The result for a principal ID that is no longer valid, from a method that otherwise returns 0 or
-/// more. It equals `Tollgate.STALE` in Java.
-pub(super) const STALE: jlong = -1;
 /// The result after an internal error, from a method that cannot throw and otherwise returns 0 or
 /// more. It equals `NativeEngine.FAULT` in Java.
 pub(super) const FAULT: jlong = -2;

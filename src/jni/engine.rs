@@ -1,22 +1,20 @@
 //! The native methods of `io.tollgate.NativeEngine` for the engine, its principals and single keys.
 
 use super::boundary::{
-    call_no_throw, call_with_env, drop_handle, to_amount, to_jlong, to_time_ms, try_borrow_handle, Unused,
-    FAULT, STALE,
+    call_lazy_env, call_no_throw, call_with_env, drop_handle, to_amount, to_jlong, to_time_ms,
+    try_borrow_handle, Unused, FAULT,
 };
 use super::closable::{engine_into_handle, if_open, open, Closable};
+use super::principal::ask;
 use crate::ffi::packed::KIND_FAULT;
-use crate::{Config, Engine, PrincipalId};
+use crate::{Config, Engine};
 use jni::objects::{JByteArray, JClass, JObject, JObjectArray, JString};
 use jni::sys::{jboolean, jint, jlong};
 use jni::EnvUnowned;
 
 /// `NativeEngine.ABI_VERSION`. Raise both whenever a signature or a packed value of src/jni
 /// changes.
-const ABI_VERSION: jint = 6;
-
-// `Tollgate.OVERFLOW`.
-const _: () = assert!(PrincipalId::OVERFLOW.raw() as jint == -1);
+const ABI_VERSION: jint = 7;
 
 /// Makes a call that must not throw, and returns its decision packed into a word.
 ///
@@ -26,11 +24,6 @@ const _: () = assert!(PrincipalId::OVERFLOW.raw() as jint == -1);
 unsafe fn packed(handle: jlong, call: impl FnOnce(&Engine) -> u64) -> jlong {
     // SAFETY: this function's own contract.
     unsafe { if_open(handle, KIND_FAULT, call) as jlong }
-}
-
-#[inline(always)]
-pub(super) fn principal(raw: jint) -> PrincipalId {
-    PrincipalId::from_raw(raw as u32)
 }
 
 #[unsafe(no_mangle)]
@@ -66,23 +59,30 @@ extern "system" fn Java_io_tollgate_NativeEngine_close(_: Unused, _: Unused, han
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_track(
-    _: Unused,
+    env: EnvUnowned<'_>,
     _: Unused,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     pid: jlong,
     now_ms: jlong,
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { packed(handle, |engine| engine.track(principal(id), pid as u64, to_time_ms(now_ms)).pack()) }
+    unsafe {
+        packed(handle, |engine| {
+            ask(&env, &principal, id, |principal| engine.track(principal, pid as u64, to_time_ms(now_ms)))
+                .pack()
+        })
+    }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_trackExpecting(
-    _: Unused,
+    env: EnvUnowned<'_>,
     _: Unused,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     pid: jlong,
     per_window: jlong,
     now_ms: jlong,
@@ -90,19 +90,21 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackExpecting(
     // SAFETY: 0 or live; see src/jni/boundary.rs.
     unsafe {
         packed(handle, |engine| {
-            engine
-                .track_expecting(principal(id), pid as u64, to_amount(per_window), to_time_ms(now_ms))
-                .pack()
+            ask(&env, &principal, id, |principal| {
+                engine.track_expecting(principal, pid as u64, to_amount(per_window), to_time_ms(now_ms))
+            })
+            .pack()
         })
     }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_trackFrom(
-    _: Unused,
+    env: EnvUnowned<'_>,
     _: Unused,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     source: jlong,
     pid: jlong,
     now_ms: jlong,
@@ -110,35 +112,50 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackFrom(
     // SAFETY: 0 or live; see src/jni/boundary.rs.
     unsafe {
         packed(handle, |engine| {
-            engine.track_from(principal(id), source as u64, pid as u64, to_time_ms(now_ms)).pack()
+            ask(&env, &principal, id, |principal| {
+                engine.track_from(principal, source as u64, pid as u64, to_time_ms(now_ms))
+            })
+            .pack()
         })
     }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_touch(
-    _: Unused,
+    env: EnvUnowned<'_>,
     _: Unused,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     pid: jlong,
     now_ms: jlong,
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { packed(handle, |engine| engine.touch(principal(id), pid as u64, to_time_ms(now_ms)).pack()) }
+    unsafe {
+        packed(handle, |engine| {
+            ask(&env, &principal, id, |principal| engine.touch(principal, pid as u64, to_time_ms(now_ms)))
+                .pack()
+        })
+    }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_remember(
-    _: Unused,
+    env: EnvUnowned<'_>,
     _: Unused,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     pid: jlong,
     now_ms: jlong,
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { packed(handle, |engine| engine.remember(principal(id), pid as u64, to_time_ms(now_ms)).pack()) }
+    unsafe {
+        packed(handle, |engine| {
+            ask(&env, &principal, id, |principal| engine.remember(principal, pid as u64, to_time_ms(now_ms)))
+                .pack()
+        })
+    }
 }
 
 #[unsafe(no_mangle)]
@@ -146,14 +163,15 @@ extern "system" fn Java_io_tollgate_NativeEngine_forget<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     key: jlong,
     now_ms: jlong,
 ) -> jboolean {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        Ok(engine.forget(principal(id), key as u64, to_time_ms(now_ms)))
+        Ok(ask(env, &principal, id, |principal| engine.forget(principal, key as u64, to_time_ms(now_ms))))
     })
 }
 
@@ -163,85 +181,87 @@ extern "system" fn Java_io_tollgate_NativeEngine_refusal<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     has_source: jboolean,
     source: jlong,
     key: jlong,
     now_ms: jlong,
 ) -> jint {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let source = has_source.then_some(source as u64);
-        let refusal = engine.refusal(principal(id), source, key as u64, to_time_ms(now_ms));
+        let refusal = ask(env, &principal, id, |principal| {
+            engine.refusal(principal, source, key as u64, to_time_ms(now_ms))
+        });
         Ok(refusal.map_or(0, |refusal| refusal as jint))
     })
 }
 
-/// Makes a call that must not throw, and returns milliseconds, [`STALE`] or [`FAULT`].
+/// Makes a call that must not throw, and returns milliseconds or [`FAULT`].
 ///
 /// # Safety
 /// As for [`open`].
-unsafe fn wait(handle: jlong, call: impl FnOnce(&Engine) -> Option<u64>) -> jlong {
+unsafe fn wait(handle: jlong, call: impl FnOnce(&Engine) -> u64) -> jlong {
     // SAFETY: this function's own contract.
-    unsafe { if_open(handle, FAULT, |engine| call(engine).map_or(STALE, to_jlong)) }
+    unsafe { if_open(handle, FAULT, |engine| to_jlong(call(engine))) }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_waitMs(
-    _: Unused,
+    env: EnvUnowned<'_>,
     _: Unused,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     ahead: jint,
     now_ms: jlong,
 ) -> jlong {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { wait(handle, |engine| engine.wait_ms(principal(id), ahead as u32, to_time_ms(now_ms))) }
+    unsafe {
+        wait(handle, |engine| {
+            ask(&env, &principal, id, |principal| engine.wait_ms(principal, ahead as u32, to_time_ms(now_ms)))
+        })
+    }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_waitMsFrom(
-    _: Unused,
+    env: EnvUnowned<'_>,
     _: Unused,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     source: jlong,
     ahead: jint,
     now_ms: jlong,
 ) -> jlong {
-    let ask =
-        |engine: &Engine| engine.wait_ms_from(principal(id), source as u64, ahead as u32, to_time_ms(now_ms));
+    let wait_ms = |engine: &Engine| {
+        ask(&env, &principal, id, |principal| {
+            engine.wait_ms_from(principal, source as u64, ahead as u32, to_time_ms(now_ms))
+        })
+    };
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { wait(handle, ask) }
+    unsafe { wait(handle, wait_ms) }
 }
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_contains(
-    _: Unused,
+    env: EnvUnowned<'_>,
     _: Unused,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     pid: jlong,
     now_ms: jlong,
 ) -> jboolean {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
     unsafe {
         if_open(handle, false, |engine: &Engine| {
-            engine.contains(principal(id), pid as u64, to_time_ms(now_ms))
+            ask(&env, &principal, id, |principal| engine.contains(principal, pid as u64, to_time_ms(now_ms)))
         })
     }
-}
-
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_isLive(
-    _: Unused,
-    _: Unused,
-    handle: jlong,
-    id: jint,
-) -> jboolean {
-    // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { if_open(handle, false, |engine: &Engine| engine.is_live(principal(id))) }
 }
 
 #[unsafe(no_mangle)]
@@ -251,12 +271,12 @@ extern "system" fn Java_io_tollgate_NativeEngine_intern<'frame>(
     handle: jlong,
     name: JString<'frame>,
     now_ms: jlong,
-) -> jint {
+) -> jlong {
     call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let name = name.try_to_string(env)?;
-        Ok(engine.intern(&name, to_time_ms(now_ms)).raw() as jint)
+        Ok(engine.intern(&name, to_time_ms(now_ms)).id().0 as jlong)
     })
 }
 
@@ -272,23 +292,6 @@ extern "system" fn Java_io_tollgate_NativeEngine_keyOf<'frame>(
         let engine = unsafe { open(handle) }?;
         let bytes = env.convert_byte_array(&bytes)?;
         Ok(engine.key_of(&bytes) as jlong)
-    })
-}
-
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_name<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    id: jint,
-) -> JString<'frame> {
-    call_with_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine = unsafe { open(handle) }?;
-        match engine.name(principal(id)) {
-            Some(name) => Ok(JString::from_str(env, &*name)?),
-            None => Ok(JString::null()),
-        }
     })
 }
 
@@ -316,12 +319,12 @@ extern "system" fn Java_io_tollgate_NativeEngine_principals<'frame>(
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let mut names = Vec::new();
-        engine.for_each_principal(|_, name| names.push(name.to_owned()));
+        engine.for_each_principal(|principal| names.push(principal));
         let array = JObjectArray::<JString>::new(env, names.len(), JString::null())?;
-        for (index, name) in names.iter().enumerate() {
+        for (index, principal) in names.iter().enumerate() {
             // Each local reference is given back at once, so that a thousand names do not fill the
             // frame.
-            let element = JString::from_str(env, name)?;
+            let element = JString::from_str(env, principal.name())?;
             array.set_element(env, index, &element)?;
             env.delete_local_ref(element);
         }
@@ -337,14 +340,18 @@ mod tests {
     #[test]
     fn hot_calls_answer_a_null_handle_with_a_fault() {
         let none = null_mut();
-        assert_eq!(Java_io_tollgate_NativeEngine_track(none, none, 0, 1, 2, 3), 255);
-        assert_eq!(Java_io_tollgate_NativeEngine_trackFrom(none, none, 0, 1, 2, 3, 4), 255);
-        assert_eq!(Java_io_tollgate_NativeEngine_waitMsFrom(none, none, 0, 1, 2, 3, 4), FAULT);
-        assert_eq!(Java_io_tollgate_NativeEngine_touch(none, none, 0, 1, 2, 3), 255);
-        assert_eq!(Java_io_tollgate_NativeEngine_remember(none, none, 0, 1, 2, 3), 255);
-        assert_eq!(Java_io_tollgate_NativeEngine_waitMs(none, none, 0, 1, 2, 3), FAULT);
-        assert!(!Java_io_tollgate_NativeEngine_contains(none, none, 0, 1, 2, 3));
-        assert!(!Java_io_tollgate_NativeEngine_isLive(none, none, 0, 1));
+        // SAFETY: without an engine, no call uses its environment.
+        let env = || unsafe { EnvUnowned::from_raw(std::ptr::dangling_mut()) };
+        assert_eq!(Java_io_tollgate_NativeEngine_track(env(), none, 0, JObject::null(), 1, 2, 3), 255);
+        assert_eq!(Java_io_tollgate_NativeEngine_trackFrom(env(), none, 0, JObject::null(), 1, 2, 3, 4), 255);
+        assert_eq!(
+            Java_io_tollgate_NativeEngine_waitMsFrom(env(), none, 0, JObject::null(), 1, 2, 3, 4),
+            FAULT
+        );
+        assert_eq!(Java_io_tollgate_NativeEngine_touch(env(), none, 0, JObject::null(), 1, 2, 3), 255);
+        assert_eq!(Java_io_tollgate_NativeEngine_remember(env(), none, 0, JObject::null(), 1, 2, 3), 255);
+        assert_eq!(Java_io_tollgate_NativeEngine_waitMs(env(), none, 0, JObject::null(), 1, 2, 3), FAULT);
+        assert!(!Java_io_tollgate_NativeEngine_contains(env(), none, 0, JObject::null(), 1, 2, 3));
         Java_io_tollgate_NativeEngine_free(none, none, 0);
     }
 }

@@ -5,11 +5,11 @@
 
 use super::boundary::{call_with_env, to_time_ms, JavaException};
 use super::closable::open;
-use super::engine::principal;
+use super::principal::{ask, copy_of};
 use crate::ffi::boundary::catch_panic;
 use crate::ffi::packed::KIND_FAULT;
 use crate::{Decision, Engine};
-use jni::objects::{JClass, JLongArray};
+use jni::objects::{JClass, JLongArray, JObject};
 use jni::sys::{jint, jlong};
 use jni::{Env, EnvUnowned};
 use std::ops::Range;
@@ -68,15 +68,19 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackMany<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    id: jint,
+    principal: JObject<'frame>,
+    id: jlong,
     keys: JLongArray<'frame>,
     start: jint,
     end: jint,
     now_ms: jlong,
     decisions: JLongArray<'frame>,
 ) {
+    let unowned = copy_of(&env);
     let track = |engine: &Engine, keys: &[u64], answers: &mut [Decision]| {
-        engine.track_many(principal(id), keys, to_time_ms(now_ms), answers);
+        ask(&unowned, &principal, id, |principal| {
+            engine.track_many(principal, keys, to_time_ms(now_ms), answers)
+        });
     };
     call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
@@ -90,7 +94,8 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackManyFrom<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    id: jint,
+    principal: JObject<'frame>,
+    id: jlong,
     source: jlong,
     keys: JLongArray<'frame>,
     start: jint,
@@ -98,8 +103,11 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackManyFrom<'frame>(
     now_ms: jlong,
     decisions: JLongArray<'frame>,
 ) {
+    let unowned = copy_of(&env);
     let track = |engine: &Engine, keys: &[u64], answers: &mut [Decision]| {
-        engine.track_many_from(principal(id), source as u64, keys, to_time_ms(now_ms), answers);
+        ask(&unowned, &principal, id, |principal| {
+            engine.track_many_from(principal, source as u64, keys, to_time_ms(now_ms), answers)
+        });
     };
     call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.

@@ -16,6 +16,7 @@ mod dispatch;
 mod engine;
 mod gcra;
 mod many;
+mod principal;
 mod quota;
 mod simple;
 mod snapshot;

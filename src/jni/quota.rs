@@ -1,11 +1,11 @@
 //! The native methods of `io.tollgate.NativeEngine` for quotas and key limits.
 
-use super::boundary::{call_with_env, to_jlong, to_time_ms, JavaException, STALE};
+use super::boundary::{call_lazy_env, call_with_env, to_jlong, to_time_ms, JavaException};
 use super::closable::open;
-use super::engine::principal;
+use super::principal::ask;
 use crate::Quota;
-use jni::objects::{JClass, JString};
-use jni::sys::{jdouble, jint, jlong};
+use jni::objects::{JClass, JObject, JString};
+use jni::sys::{jdouble, jlong};
 use jni::EnvUnowned;
 
 /// `Tollgate.NO_KEY_LIMIT`.
@@ -165,15 +165,12 @@ extern "system" fn Java_io_tollgate_NativeEngine_keyLimit<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        Ok(match engine.key_limit(principal(id)) {
-            Some(keys) => to_jlong(keys),
-            None if engine.is_live(principal(id)) => NO_KEY_LIMIT,
-            None => STALE,
-        })
+        Ok(ask(env, &principal, id, |principal| engine.key_limit(principal)).map_or(NO_KEY_LIMIT, to_jlong))
     })
 }

@@ -2,10 +2,10 @@
 
 use super::boundary::{call_with_env, to_jlong, to_time_ms};
 use super::closable::open;
-use super::engine::principal;
+use super::principal::{ask, copy_of};
 use crate::Stats;
-use jni::objects::{JClass, JDoubleArray, JLongArray};
-use jni::sys::{jboolean, jdouble, jint, jlong};
+use jni::objects::{JClass, JDoubleArray, JLongArray, JObject};
+use jni::sys::{jdouble, jint, jlong};
 use jni::EnvUnowned;
 
 /// The counts, and then the gauges, in the order of the components of `TollgateStats`.
@@ -30,42 +30,42 @@ extern "system" fn Java_io_tollgate_NativeEngine_stats<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     now_ms: jlong,
     counts: JLongArray<'frame>,
     gauges: JDoubleArray<'frame>,
-) -> jboolean {
+) {
+    let unowned = copy_of(&env);
     call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let Some(stats) = engine.stats(principal(id), to_time_ms(now_ms)) else {
-            return Ok(false);
-        };
+        let stats = ask(&unowned, &principal, id, |principal| engine.stats(principal, to_time_ms(now_ms)));
         let (c, g) = spread(&stats);
         counts.set_region(env, 0, &c)?;
         gauges.set_region(env, 0, &g)?;
-        Ok(true)
-    })
+        Ok(())
+    });
 }
 
-/// Writes the heaviest sources and their counts, as many as the arrays take. Returns their number,
-/// or -1 for a stale handle.
+/// Writes the heaviest sources and their counts, as many as the arrays take. Returns their number.
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_sources<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    id: jint,
+    principal: JObject<'_>,
+    id: jlong,
     now_ms: jlong,
     sources: JLongArray<'frame>,
     new_pids: JDoubleArray<'frame>,
 ) -> jint {
+    let unowned = copy_of(&env);
     call_with_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let Some(mut held) = engine.sources(principal(id), to_time_ms(now_ms)) else {
-            return Ok(-1);
-        };
+        let mut held =
+            ask(&unowned, &principal, id, |principal| engine.sources(principal, to_time_ms(now_ms)));
         held.truncate(sources.len(env)?);
         let keys: Vec<_> = held.iter().map(|count| count.source as jlong).collect();
         let counts: Vec<_> = held.iter().map(|count| count.new_ids).collect();

@@ -97,13 +97,11 @@ impl KeyLimiter {
         match change {
             Change::SetKeyLimit(keys) => {
                 let set = || engine.set_key_limit(name, engine_key_limit(keys), now_ms);
-                self.sweeper.retry_with_sweep(engine, set).map_err(full)?;
+                engine.retry_with_sweep(set).map_err(full)?;
             }
             Change::ClearKeyLimit => engine.clear_key_limit(name, now_ms),
             Change::SetQuota(quota) => {
-                self.sweeper
-                    .retry_with_sweep(engine, || engine.set_quota(name, quota, now_ms))
-                    .map_err(full)?;
+                engine.retry_with_sweep(|| engine.set_quota(name, quota, now_ms)).map_err(full)?;
             }
             Change::ClearQuota => engine.clear_quota(name, now_ms),
             Change::Reset => engine.reset(name, now_ms),

@@ -16,7 +16,6 @@
 mod builder;
 pub(crate) mod limits;
 mod refused;
-mod sweeper;
 pub(crate) mod tenant;
 mod usage;
 
@@ -28,10 +27,9 @@ use crate::engine::Outcome;
 use crate::key::{Key, ToKey};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 use crate::time::source::Clock;
-use crate::{file, snapshot, Engine, PrincipalId, Refusal, Restored};
+use crate::{file, snapshot, Engine, Refusal, Restored};
 use std::path::Path;
 use std::{fmt, io};
-use sweeper::Sweeper;
 use tenant::NameBuffer;
 
 /// Limits each tenant's active keys, its new keys per hour, or both. Any number of threads may
@@ -57,7 +55,6 @@ pub struct KeyLimiter {
     /// several copies of the limiter on the caller's stack, which may have little room.
     pub(crate) engine: Box<Engine>,
     clock: Clock,
-    sweeper: Sweeper,
     restored: Restored,
     /// The number of calls that were refused for lack of memory or of a slot. It is only a
     /// statistic, so its ordering is relaxed.
@@ -72,13 +69,7 @@ impl KeyLimiter {
     }
 
     fn new(engine: Engine, clock: Clock, restored: Restored) -> Self {
-        Self {
-            sweeper: Sweeper::new(&engine),
-            engine: Box::new(engine),
-            clock,
-            restored,
-            refused_for_room: AtomicU64::new(0),
-        }
+        Self { engine: Box::new(engine), clock, restored, refused_for_room: AtomicU64::new(0) }
     }
 
     #[cfg(feature = "jni")]
@@ -126,7 +117,7 @@ impl KeyLimiter {
         let refused = |reason, retry_after_ms| Err(Refused { reason, retry_after_ms });
         match outcome {
             Outcome::Admitted => {
-                self.sweeper.after_new_key(&self.engine);
+                self.engine.sweep_if_due();
                 Ok(true)
             }
             Outcome::Refused(Refusal::Quota, by) => refused(Reason::Quota, by.wait_ms),
@@ -141,10 +132,10 @@ impl KeyLimiter {
     #[inline(never)]
     fn intern_and_check(&self, name: &str, key: u64, now_ms: u64) -> Result<Outcome, Refused> {
         let engine = &self.engine;
-        self.sweeper.hurry_if_nearly_full(engine);
+        engine.sweep_if_nearly_full();
         let attempt = || {
             // A reset may drop the tenant before its key is decided.
-            while engine.intern(name, now_ms) != PrincipalId::OVERFLOW {
+            while engine.add(name).is_some() {
                 match engine.check(name, key, now_ms) {
                     Some(Outcome::Refused(Refusal::Memory, _)) => return Err(Reason::Memory),
                     Some(outcome) => return Ok(outcome),
@@ -153,7 +144,7 @@ impl KeyLimiter {
             }
             Err(Reason::TooManyTenants)
         };
-        self.sweeper.retry_with_sweep(engine, attempt).map_err(|reason| {
+        engine.retry_with_sweep(attempt).map_err(|reason| {
             self.refused_for_room.fetch_add(1, Relaxed);
             Refused { reason, retry_after_ms: engine.config().layer_period_ms() }
         })
@@ -231,7 +222,7 @@ impl KeyLimiter {
     /// drop must check every such thread.
     #[must_use]
     pub fn tenants(&self) -> u64 {
-        self.sweeper.catch_up(&self.engine, self.clock.now_ms());
+        self.engine.catch_up(self.clock.now_ms());
         self.engine.principal_count().into()
     }
 
@@ -242,7 +233,7 @@ impl KeyLimiter {
     /// tenants first.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
-        self.sweeper.catch_up(&self.engine, self.clock.now_ms());
+        self.engine.catch_up(self.clock.now_ms());
         self.engine.memory_bytes()
     }
 

@@ -86,7 +86,7 @@ impl KeyLimiter {
         now_ms: u64,
         mut visit: impl FnMut(Option<Key<'_>>, TenantUsage),
     ) {
-        self.sweeper.catch_up(&self.engine, now_ms);
+        self.engine.catch_up(now_ms);
         self.engine.for_each_usage(now_ms, |name, usage| visit(tenant_of(name), TenantUsage::of(&usage)));
     }
 }

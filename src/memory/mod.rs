@@ -176,10 +176,9 @@ impl NameMemory {
         Self { names_part: Some(Arc::clone(&in_names_part.budget)), in_total }
     }
 
-    /// Wraps a reservation that counts only in the budget for the whole engine. It is for the
-    /// [overflow principal](crate::engine), which has no name: it is shared by all names that get
-    /// no principal of their own.
-    pub(crate) fn outside_names_part(in_total: Reservation) -> Self {
+    /// Returns a reservation of no bytes, for a principal that is never published.
+    pub(crate) fn none(budget: &Budget) -> Self {
+        let in_total = Reservation { budget: Arc::clone(&budget.counts), bytes: AtomicU64::new(0) };
         Self { names_part: None, in_total }
     }
 

@@ -130,9 +130,9 @@ fn errors_name_the_argument() {
 fn an_announced_rate_sizes_the_first_layer_but_reserves_no_huge_one() {
     let after = |keys, rate| {
         let engine = Engine::new(Config::builder().seed(1).build().unwrap());
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         (0..keys).for_each(|key| _ = engine.track_expecting(alice, key, rate, 0));
-        engine.stats(alice, 0).unwrap()
+        engine.stats(alice, 0)
     };
     assert_eq!(after(10_000, 40_000).layers, 1);
     assert!(after(10_000, 0).layers > 1);

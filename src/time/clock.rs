@@ -26,7 +26,7 @@ use super::run::{Run, StepLimits, TOLERANCE_MS};
 const YEAR_MS: i128 = 366 * 24 * 3_600_000;
 /// The highest plausible time in milliseconds: 4,459 years. A higher time is taken to be in the
 /// wrong unit, such as nanoseconds since 1970.
-const MAX_REAL_MS: u64 = 1 << 47;
+pub(crate) const MAX_REAL_MS: u64 = 1 << 47;
 /// The highest time at which an engine can start, in milliseconds. A higher first time is cut to
 /// this, so that the time can still advance without overflowing.
 pub(super) const MAX_START_MS: u64 = 1 << 62;
@@ -37,6 +37,8 @@ pub(super) const NEVER: u64 = u64::MAX;
 #[derive(Clone, Copy)]
 pub(super) struct ClockState {
     pub(super) is_monotonic: bool,
+    /// The highest host's time that counts, in milliseconds. A higher one is ignored.
+    pub(super) max_host_ms: u64,
     /// The engine's time: the highest so far, in milliseconds.
     pub(super) latest_ms: u64,
     /// The engine's time minus the host's time, in milliseconds. It is stored modulo 2^64, because
@@ -57,6 +59,9 @@ pub(super) struct ClockState {
 impl ClockState {
     /// Returns the state after a call with the host's time `now_ms`.
     pub(super) fn after(self, now_ms: u64) -> Self {
+        if now_ms > self.max_host_ms {
+            return self.with_jump();
+        }
         let ahead_ms = self.ahead_ms(now_ms, self.lead_ms);
         // An engine accepts any time as its first. After that, even a monotonic clock is not
         // trusted if it advances by millennia.

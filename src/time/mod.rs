@@ -29,6 +29,8 @@ pub(crate) mod steady;
 mod ticks;
 mod uptime;
 
+pub(crate) use clock::MAX_REAL_MS;
+
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use clock::{ClockState, MAX_START_MS, NEVER};
@@ -43,11 +45,13 @@ pub(crate) struct EngineTime {
     previous_lead_ms: AtomicU64,
     run: AtomicU64,
     is_monotonic: bool,
+    max_host_ms: u64,
     jumps: AtomicU64,
 }
 
 impl EngineTime {
-    pub(crate) fn new(is_monotonic: bool) -> Self {
+    /// Creates a time that ignores each host's time above `max_host_ms`.
+    pub(crate) fn new(is_monotonic: bool, max_host_ms: u64) -> Self {
         Self {
             latest_ms: AtomicU64::new(0),
             lead_ms: AtomicU64::new(0),
@@ -55,6 +59,7 @@ impl EngineTime {
             previous_lead_ms: AtomicU64::new(0),
             run: AtomicU64::new(Run::NONE.pack()),
             is_monotonic,
+            max_host_ms,
             jumps: AtomicU64::new(0),
         }
     }
@@ -156,6 +161,7 @@ impl EngineTime {
     fn read(&self) -> ClockState {
         ClockState {
             is_monotonic: self.is_monotonic,
+            max_host_ms: self.max_host_ms,
             latest_ms: self.latest_ms(),
             // Acquire, and before the previous clock is loaded: a new lead publishes that clock.
             lead_ms: self.lead_ms.load(Acquire),
@@ -190,7 +196,7 @@ mod tests {
     fn a_right_clock_is_followed_within_a_minute_after_one_that_was_years_off() {
         for wrong in [0, 1, 5_000, HOUR, TODAY / 2, 2 * TODAY, TODAY * 1_000_000, u64::MAX] {
             for every in [1, 1_000, 4_999, 7_000, 10_000] {
-                let time = EngineTime::new(false);
+                let time = EngineTime::new(false, u64::MAX);
                 let first = time.advance(wrong);
                 (0..=60_000 / every).for_each(|n| _ = time.advance(TODAY + n * every));
                 let then = time.at(TODAY + 60_000);
@@ -212,7 +218,7 @@ mod tests {
             is_monotonic: bool,
             jumps in prop::collection::vec((-2..=2_i64, -1..=1_i64, 0..100_u64), 20),
         ) {
-            let time = EngineTime::new(is_monotonic);
+            let time = EngineTime::new(is_monotonic, u64::MAX);
             let mut now_ms = TODAY;
             for (bounds, further_ms, calls) in jumps {
                 let start_ms = now_ms.wrapping_add_signed(bounds * TOLERANCE_MS as i64 + further_ms);
@@ -226,7 +232,7 @@ mod tests {
 
     #[test]
     fn wrong_times_ahead_are_not_followed() {
-        let time = EngineTime::new(false);
+        let time = EngineTime::new(false, u64::MAX);
         time.advance(TODAY);
         for n in 0..200_000 {
             // The largest number, nanoseconds, and nanoseconds since the host started.

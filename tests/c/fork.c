@@ -19,7 +19,7 @@
 
 static tollgate_engine *engine;
 static tollgate_bloom_filter *filter;
-static uint32_t alice;
+static tollgate_principal *alice;
 static tollgate_bloom_filter *small_filter;
 static tollgate_bloom_filter *short_filter;
 static char path[64];
@@ -31,15 +31,23 @@ static uint64_t now_ms(void) {
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
+/* A principal takes its place with its first key. In a full table, that key is refused. */
+static bool add_principal(const char *name) {
+    tollgate_principal *other = NULL;
+    tollgate_intern(engine, name, strlen(name), now_ms(), &other);
+    uint64_t decision = tollgate_track(engine, other, 0, now_ms());
+    tollgate_principal_free(other);
+    return tollgate_decision_kind(decision) != TOLLGATE_KIND_FAULT;
+}
+
 static void *track_new_pids(void *first) {
     uint64_t pid = *(uint64_t *)first;
     char name[32];
     while (!atomic_load(&stop)) {
-        uint32_t other;
         tollgate_track(engine, alice, pid, now_ms());
         tollgate_bloom_filter_insert(filter, tollgate_integer(pid));
         snprintf(name, sizeof name, "user %u", (unsigned)(pid % 5000));
-        tollgate_intern(engine, name, strlen(name), now_ms(), &other);
+        add_principal(name);
         pid++;
     }
     return NULL;
@@ -91,7 +99,6 @@ static int child(void) {
     int false_positives = 0;
     alarm(60); /* ends the child if it hangs */
     for (uint64_t pid = 0; pid < NEW_PIDS; pid++) {
-        uint32_t other;
         uint64_t now = now_ms();
         tollgate_kind kind = tollgate_decision_kind(tollgate_track(engine, alice, 1000000 + pid, now));
         bool may_be_known = kind == TOLLGATE_KIND_KNOWN && ++false_positives <= MOST_FALSE_POSITIVES;
@@ -104,7 +111,7 @@ static int child(void) {
             return 1;
         }
         snprintf(name, sizeof name, "child %u", (unsigned)pid);
-        if (tollgate_intern(engine, name, strlen(name), now_ms(), &other) != TOLLGATE_STATUS_OK) {
+        if (!add_principal(name)) {
             return 2;
         }
         tollgate_bloom_filter_insert(filter, tollgate_integer(pid));
@@ -171,6 +178,7 @@ int main(void) {
         puts("fork: the parent's filter has keys of a child");
         return 1;
     }
+    tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     tollgate_bloom_filter_free(filter);
     if (passed == FORKS) {

@@ -57,7 +57,7 @@ int main(void) {
     char error[160] = "";
     tollgate_config *config = tollgate_config_new();
     tollgate_engine *engine = NULL, *restored = NULL;
-    uint32_t alice;
+    tollgate_principal *alice = NULL;
     size_t length;
     struct rlimit before;
     /* First, because the allocator keeps what the other tests have freed. */
@@ -68,6 +68,7 @@ int main(void) {
     CHECK(tollgate_config_set_default_quota(config, 1e9, 1, NULL, 0) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
     for (char name = 'a'; name <= 'z'; name++) {
+        tollgate_principal_free(alice);
         tollgate_intern(engine, &name, 1, 0, &alice);
         for (uint64_t key = 0; key < 100; key++) {
             tollgate_track(engine, alice, key, 0);
@@ -88,6 +89,7 @@ int main(void) {
     CHECK(tollgate_engine_restore(config, bytes, length, 0, &restored, NULL, NULL, 0) == TOLLGATE_STATUS_OK);
     tollgate_engine_free(restored);
     tollgate_snapshot_free(snapshot);
+    tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     tollgate_config_free(config);
     a_filter_goes_on_with_a_smaller_layer(before);

@@ -58,7 +58,7 @@ static tollgate_config *settings(tollgate_limiter limiter) {
 /* Takes a principal through the exact set, several layers and refusals, with more sources than the
  * engine counts. Half of each period's keys are those of the period before. Returns the last
  * time. */
-static uint64_t grow(const tollgate_engine *engine, uint32_t alice) {
+static uint64_t grow(const tollgate_engine *engine, const tollgate_principal *alice) {
     uint64_t now = 0;
     for (uint64_t period = 0; period < 6; period++) {
         now = period * 15 * MINUTE;
@@ -80,7 +80,7 @@ static uint64_t grow(const tollgate_engine *engine, uint32_t alice) {
     return now;
 }
 
-static void quotas(const tollgate_engine *engine, uint32_t alice, uint64_t now) {
+static void quotas(const tollgate_engine *engine, const tollgate_principal *alice, uint64_t now) {
     SUCCEEDS(tollgate_set_quota(engine, NAME("alice"), 1.0, 0.0, now, text, sizeof text));
     SUCCEEDS(tollgate_track_many(engine, alice, keys, KEYS, now, decisions));
     tollgate_track(engine, alice, UINT64_MAX, now);
@@ -92,7 +92,7 @@ static void quotas(const tollgate_engine *engine, uint32_t alice, uint64_t now) 
     SUCCEEDS(tollgate_set_default_quota(engine, 8000.0, 1.0, now, text, sizeof text));
 }
 
-static void key_limits(const tollgate_engine *engine, uint32_t alice, uint64_t now) {
+static void key_limits(const tollgate_engine *engine, const tollgate_principal *alice, uint64_t now) {
     uint64_t number;
     SUCCEEDS(tollgate_set_key_limit(engine, NAME("alice"), 100, now));
     SUCCEEDS(tollgate_read_key_limit(engine, alice, &number));
@@ -105,19 +105,21 @@ static void key_limits(const tollgate_engine *engine, uint32_t alice, uint64_t n
     SUCCEEDS(tollgate_set_default_key_limit(engine, TOLLGATE_NO_KEY_LIMIT, now));
 }
 
-static void reads(const tollgate_engine *engine, uint32_t alice, uint64_t now) {
-    uint32_t handles[2];
+static void reads(const tollgate_engine *engine, const tollgate_principal *alice, uint64_t now) {
+    tollgate_principal *listed[2];
     uint64_t number;
     size_t count;
-    CHECK(tollgate_is_live(engine, alice));
     SUCCEEDS(tollgate_read_stats(engine, alice, now, &stats));
     CHECK(stats.layers >= 3);
     SUCCEEDS(tollgate_read_totals(engine, now, &totals));
     SUCCEEDS(tollgate_read_ignored_sources(engine, &number));
     SUCCEEDS(tollgate_list_sources(engine, alice, now, sources, 64, &count));
     CHECK(count > 1);
-    SUCCEEDS(tollgate_list_principals(engine, handles, 2, &count));
-    SUCCEEDS(tollgate_principal_name(engine, alice, text, sizeof text, &count));
+    SUCCEEDS(tollgate_list_principals(engine, listed, 2, &count));
+    CHECK(count == 2);
+    tollgate_principal_free(listed[0]);
+    tollgate_principal_free(listed[1]);
+    SUCCEEDS(tollgate_principal_name(alice, text, sizeof text, &count));
 }
 
 static void restarts(const tollgate_config *config, const tollgate_engine *engine, uint64_t now) {
@@ -144,7 +146,7 @@ static void restarts(const tollgate_config *config, const tollgate_engine *engin
 }
 
 /* Making room for a layer is the deepest path of a decision. */
-static void fill_the_memory(const tollgate_engine *engine, uint32_t bob, uint64_t now) {
+static void fill_the_memory(const tollgate_engine *engine, const tollgate_principal *bob, uint64_t now) {
     SUCCEEDS(tollgate_set_unlimited(engine, NAME("bob"), now));
     for (uint64_t call = 0; call < 300; call++) {
         for (uint64_t i = 0; i < KEYS; i++) {
@@ -159,12 +161,13 @@ static void fill_the_memory(const tollgate_engine *engine, uint32_t bob, uint64_
 /* Under a key limit, pages grow and split until the memory is full. */
 static void fill_a_table(const tollgate_config *config) {
     tollgate_engine *engine = NULL;
-    uint32_t carol, dave;
+    tollgate_principal *carol = NULL, *dave = NULL;
     uint64_t refused = 0;
     SUCCEEDS(tollgate_engine_new(config, &engine, text, sizeof text));
     SUCCEEDS(tollgate_clear_default_quota(engine, 0));
     SUCCEEDS(tollgate_set_default_key_limit(engine, 1000000, 0));
     SUCCEEDS(tollgate_intern(engine, NAME("dave"), 0, &dave));
+    CHECK(exported_kind(tollgate_track(engine, dave, 0, 0)) == TOLLGATE_KIND_ADMITTED);
     SUCCEEDS(tollgate_intern(engine, NAME("carol"), 0, &carol));
     uint64_t now = 0;
     for (uint64_t call = 0; refused == 0; call++) {
@@ -177,13 +180,15 @@ static void fill_a_table(const tollgate_config *config) {
     }
     CHECK(tollgate_forget(engine, carol, 100, now));
     restarts(config, engine, now);
+    tollgate_principal_free(carol);
+    tollgate_principal_free(dave);
     tollgate_engine_free(engine);
 }
 
 static void an_engine(tollgate_limiter limiter) {
     tollgate_config *config = settings(limiter);
     tollgate_engine *engine = NULL;
-    uint32_t alice, bob;
+    tollgate_principal *alice = NULL, *bob = NULL;
     SUCCEEDS(tollgate_engine_new(config, &engine, text, sizeof text));
     SUCCEEDS(tollgate_intern(engine, NAME("alice"), 0, &alice));
     const uint64_t now = grow(engine, alice);
@@ -196,6 +201,8 @@ static void an_engine(tollgate_limiter limiter) {
     restarts(config, engine, now);
     fill_the_memory(engine, bob, now);
     CHECK(tollgate_sweep(engine, now + 180 * MINUTE) == 2);
+    tollgate_principal_free(alice);
+    tollgate_principal_free(bob);
     tollgate_engine_free(engine);
     fill_a_table(config);
     tollgate_config_free(config);

@@ -15,12 +15,13 @@ static pthread_barrier_t used, unloaded;
 static void *use(void *admitted) {
     tollgate_config *config = CALL(tollgate_config_new)();
     tollgate_engine *engine = NULL;
-    uint32_t alice = 0;
+    tollgate_principal *alice = NULL;
     CALL(tollgate_engine_new)(config, &engine, NULL, 0);
     CALL(tollgate_intern)(engine, "alice", 5, 1, &alice);
     for (uint64_t pid = 0; pid < 5000; pid++) {
         *(int *)admitted += CALL(tollgate_track)(engine, alice, pid, pid) == TOLLGATE_KIND_ADMITTED;
     }
+    CALL(tollgate_principal_free)(alice);
     CALL(tollgate_engine_free)(engine);
     CALL(tollgate_config_free)(config);
     pthread_barrier_wait(&used);

@@ -121,7 +121,7 @@ static void limiter(const cJSON *one) {
     static const char *const decisions[] = {"known", "admitted", "throttled"};
     const cJSON *step;
     tollgate_engine *engine = NULL;
-    uint32_t alice = 0;
+    tollgate_principal *alice = NULL;
     tollgate_config *config = tollgate_config_new();
     made(tollgate_config_set_window_ms(config, whole(one, "window_ms")));
     made(tollgate_config_set_layers(config, (uint32_t)whole(one, "layers")));
@@ -139,6 +139,7 @@ static void limiter(const cJSON *one) {
             fail("decision", kind);
         }
     }
+    tollgate_principal_free(alice);
     tollgate_engine_free(engine);
 }
 

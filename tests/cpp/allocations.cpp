@@ -89,7 +89,7 @@ bool allocates_nothing(Call call) {
 constexpr int CALLS = 10'000;
 
 /// Makes all calls that decide. The principal remembers IDs 0 to `pids` - 1 and has no quota left.
-void decide(const Engine& engine, Principal principal, std::uint64_t pids) {
+void decide(const Engine& engine, const Principal& principal, std::uint64_t pids) {
     int counted = 0;
     // The first Known of a thread may allocate, because the thread gets its counters then.
     CHECK(engine.track(principal, 0, 0ms).known());
@@ -120,8 +120,9 @@ void decide(const Engine& engine, Principal principal, std::uint64_t pids) {
     CHECK(allocates_nothing([&] { engine.track_many(principal, keys.data(), keys.size(), 7ms, decisions.data()); }));
     CHECK(decisions[0].known());
     CHECK(allocates_nothing([&] { counted += engine.remember(principal, pids - 1, 7ms).known(); }));
-    CHECK(allocates_nothing([&] { counted += engine.is_live(principal); }));
-    CHECK(allocates_nothing([&] { counted += engine.try_intern("alice", 7ms).ok(); }));
+    CHECK(allocates_nothing([&] { counted += engine.contains(Principal(principal), 0, 7ms); }));
+    // The only allocations are the C object and the count of its C++ copies.
+    CHECK(allocated([&] { counted += engine.try_intern("alice", 7ms).ok(); }).mallocs == 2);
     CHECK(allocates_nothing([&] { counted += engine.try_stats(principal, 7ms).ok(); }));
     CHECK(counted > 2 * CALLS);
 }
@@ -154,8 +155,9 @@ int main() {
     CHECK(allocated([&] { raw = std::malloc(100); }).mallocs == 1);
     std::free(raw);
     const Engine engine = must(Engine::try_make(Config().default_quota({100'000.0, 1.0})));
-    Principal alice;
-    CHECK(allocated([&] { alice = must(engine.try_intern("alice", 0ms)); }).mallocs > 0);
+    const Count interning = allocated([&] { CHECK(engine.try_intern("alice", 0ms).ok()); });
+    CHECK(interning.mallocs > interning.news);
+    const Principal alice = must(engine.try_intern("alice", 0ms));
 
     // First with the small set, then with the filter. Each time the quota is used up.
     for (std::uint64_t pid = 0; pid < 50; pid++) {

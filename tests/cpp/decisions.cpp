@@ -31,8 +31,12 @@ void settings_arrive() {
     CHECK(refused.throttled() && refused.retry_after().has_value());
     CHECK(*refused.retry_after() >= 250ms && *refused.retry_after() <= 500ms);
 
-    CHECK(!must(engine.try_intern("bob", 0ms)).is_overflow());
-    CHECK(must(engine.try_intern("carol", 0ms)).is_overflow() && must(engine.try_intern("dave", 0ms)).is_overflow());
+    CHECK(engine.track(must(engine.try_intern("bob", 0ms)), 1, 0ms).admitted());
+    for (const char* name : {"carol", "dave"}) {
+        const Principal late = must(engine.try_intern(name, 0ms));
+        CHECK(engine.track(late, 1, 0ms).throttled());
+        CHECK(engine.refusal(late, std::nullopt, 1, 0ms) == tollgate::Refusal::Overflow);
+    }
     CHECK(must(engine.try_principals()).size() == 2);
     CHECK(must(engine.try_totals(0ms)).overflow_interns == 2);
     // The same seed gives the same decision, so the setting took effect.
@@ -50,12 +54,31 @@ void pids_are_decided() {
     CHECK(engine.track(bob, 7, 1s).known() && engine.touch(bob, 7, 1s).known() && engine.contains(bob, 7, 1s));
     CHECK(engine.remember(bob, UINT64_MAX, 1s).known() && engine.contains(bob, UINT64_MAX, 1s));
 
-    CHECK(engine.sweep(1s + 3h) == 1 && !engine.is_live(bob));
-    CHECK(engine.track(bob, 7, 1s + 3h).stale() && !engine.contains(bob, 7, 1s + 3h));
-    CHECK(engine.track(Principal(), 7, 1s).stale());
+    CHECK(engine.sweep(1s + 3h) == 1 && !engine.contains(bob, 7, 1s + 3h));
     // An idle window later the ID is forgotten. A clock that goes back does not change that.
     const Principal again = must(engine.try_intern("bob", 1s + 3h));
-    CHECK(again != bob && engine.track(again, 7, 1s).admitted());
+    CHECK(again == bob && engine.track(again, 7, 1s).admitted() && engine.track(bob, 7, 1s).known());
+}
+
+void a_kept_principal_comes_back_and_is_still_limited() {
+    const Engine engine = must(Engine::try_make(Config().default_quota({2.0, 1.0})));
+    const Principal kept = must(engine.try_intern("alice", 0ms));
+    for (const auto now : {0h, 3h, 6h}) {
+        for (std::uint64_t key = 0; key < 10; key++) {
+            CHECK(engine.track(kept, key, now).kind() == (key < 2 ? Kind::Admitted : Kind::Throttled));
+        }
+        CHECK(engine.sweep(now + 3h) == 1);
+    }
+}
+
+void reading_creates_nothing() {
+    const Engine engine = must(Engine::try_make(Config().default_quota({2.0, 1.0}).default_key_limit(3)));
+    const Principal unused = must(engine.try_intern("alice", 0ms));
+    const tollgate::Stats stats = must(engine.try_stats(unused, 0ms));
+    CHECK(stats.bytes == 0 && stats.admitted == 0 && stats.quota_per_hour == 2.0 && stats.tokens == 2.0);
+    CHECK(must(engine.try_key_limit(unused)) == 3 && must(engine.try_sources(unused, 0ms)).empty());
+    CHECK(must(engine.try_wait_ms(unused, 0, 0ms)) == 0ms && must(engine.try_wait_ms_from(unused, 7, 0, 0ms)) == 0ms);
+    CHECK(must(engine.try_principals()).empty() && must(engine.try_totals(0ms)).principals == 0);
 }
 
 void many_keys_are_answered_like_single_ones(bool has_source) {
@@ -81,8 +104,8 @@ void many_keys_are_answered_like_single_ones(bool has_source) {
     CHECK(must(many.try_sources(of_many, 1s)).empty() != has_source);
 
     many.track_many(of_many, nullptr, 0, 1s, nullptr);
-    many.track_many(Principal(), keys.data(), 1, 1s, decisions.data());
-    CHECK(decisions[0].stale() && decisions[1] == expected[1]);
+    many.track_many(of_many, keys.data(), 1, -1s, decisions.data());
+    CHECK(decisions[0].throttled() && decisions[1] == expected[1]);
     Engine::adopt(nullptr).track_many(of_many, keys.data(), 1, 1s, decisions.data());
     CHECK(decisions[0].kind() == Kind::Fault && Decision().kind() == Kind::Fault);
 }
@@ -133,7 +156,6 @@ void key_limits_hold_from_the_next_call() {
     CHECK(engine.try_clear_key_limit("bob", 0ms).ok() && track("c").throttled() && track("b").known());
     CHECK(engine.try_set_default_key_limit(3, 0ms).ok() && track("c").admitted() && track("d").throttled());
     CHECK(must(engine.try_key_limit(bob)) == 3);
-    CHECK(engine.try_key_limit(Principal()).status() == Status::Stale);
     CHECK(engine.refusal(bob, std::nullopt, 7, 0ms) == tollgate::Refusal::KeyLimit);
     CHECK(engine.forget(bob, engine.key_of("a"), 0ms) && !engine.refusal(bob, std::uint64_t{9}, 7, 0ms));
     CHECK(must(engine.try_refused_for_memory()) == 0);
@@ -155,8 +177,6 @@ void waits_are_told() {
         CHECK(engine.track_from(bob, 7, key, 0ms).admitted());
     }
     CHECK(must(engine.try_wait_ms_from(bob, 8, 0, 0ms)) == 0ms && must(engine.try_wait_ms_from(bob, 7, 0, 0ms)) > 0ms);
-    CHECK(engine.try_wait_ms(Principal(), 0, 0ms).status() == Status::Stale);
-    CHECK(engine.try_wait_ms_from(Principal(), 7, 0, 0ms).status() == Status::Stale);
 #if TOLLGATE_HAS_EXCEPTIONS
     CHECK(engine.wait_ms(bob, 1, 0ms) == 12min && engine.wait_ms_from(bob, 8, 0, 0ms) == 0ms);
 #endif
@@ -165,8 +185,9 @@ void waits_are_told() {
 void sources_without_memory_are_ignored() {
     const Engine engine = must(Engine::try_make(Config().max_principals(1000).max_memory_bytes(1 << 20)));
     for (int n = 0; n < 1000; n++) {
-        CHECK(engine.try_intern(std::to_string(n), 0ms).ok());
+        (void)engine.remember(must(engine.try_intern(std::to_string(n), 0ms)), 0, 0ms);
     }
+    CHECK(must(engine.try_totals(0ms)).overflow_interns > 0); // the names have filled the memory
     CHECK(must(engine.try_ignored_sources()) == 0);
     for (const char* name : {"0", "1"}) {
         CHECK(engine.track_from(must(engine.try_intern(name, 0ms)), 7, 1, 0ms).admitted());
@@ -200,28 +221,29 @@ void names_are_views() {
     const Principal alice = must(engine.try_intern(cut, 0ms));
     CHECK(must(engine.try_intern("alice", 0ms)) == alice &&
           must(engine.try_intern(std::string("alice"), 0ms)) == alice);
-    CHECK(must(engine.try_name(alice)) == "alice");
-    // Lengths around the size of the first buffer, one far above it, and names that contain a NUL.
+    CHECK(alice.name() == "alice");
+    // Short and long names, and names that contain a NUL.
     for (const std::size_t length : {0U, 1U, 61U, 62U, 63U, 64U, 5000U}) {
         const std::string name(length, 'n');
-        CHECK(must(engine.try_name(must(engine.try_intern(name, 0ms)))) == name);
+        CHECK(must(engine.try_intern(name, 0ms)).name() == name);
     }
     CHECK(must(engine.try_intern({}, 0ms)) == must(engine.try_intern("", 0ms)));
-    CHECK(must(engine.try_name(must(engine.try_intern("a\0b"sv, 0ms)))) == "a\0b"sv);
-    CHECK(must(engine.try_name(must(engine.try_intern("zo\xc3\xab", 0ms)))) == "zo\xc3\xab");
+    CHECK(must(engine.try_intern("a\0b"sv, 0ms)).name() == "a\0b"sv);
+    CHECK(must(engine.try_intern("zo\xc3\xab", 0ms)).name() == "zo\xc3\xab");
 }
 
 void all_principals_are_listed() {
     const Engine engine = must(Engine::try_make({}));
     CHECK(must(engine.try_principals()).empty());
-    std::vector<std::uint32_t> made;
+    std::vector<std::string> made;
     for (int i = 0; i < 1000; i++) {
-        made.push_back(must(engine.try_intern(std::to_string(i), 0ms)).raw());
+        made.push_back(std::to_string(i));
+        CHECK(engine.track(must(engine.try_intern(made.back(), 0ms)), 1, 0ms).admitted());
     }
-    std::vector<std::uint32_t> listed;
-    for (const Principal principal : must(engine.try_principals())) {
-        listed.push_back(principal.raw());
-        CHECK(engine.is_live(principal));
+    std::vector<std::string> listed;
+    for (const Principal& principal : must(engine.try_principals())) {
+        listed.push_back(principal.name());
+        CHECK(engine.contains(principal, 1, 0ms));
     }
     std::sort(made.begin(), made.end());
     std::sort(listed.begin(), listed.end());
@@ -240,6 +262,8 @@ void filters_are_sized() {
 void decisions() {
     settings_arrive();
     pids_are_decided();
+    a_kept_principal_comes_back_and_is_still_limited();
+    reading_creates_nothing();
     for (const bool choice : {false, true}) {
         many_keys_are_answered_like_single_ones(choice);
         a_monotonic_clock_is_never_corrected(choice);

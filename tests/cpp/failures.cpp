@@ -54,9 +54,6 @@ void calls_are_refused_with_their_reasons() {
     CHECK(bad_quota.failure().message().find("= 0: must be ") != std::string_view::npos);
     CHECK(engine.try_set_default_quota({1.0, -0.5}, 0ms).failure().message().find("= -0.5: must be ") !=
           std::string_view::npos);
-    CHECK(engine.try_stats(Principal(), 0ms).status() == Status::Stale);
-    CHECK(engine.try_sources(Principal(), 0ms).status() == Status::Stale);
-    CHECK(engine.try_name(Principal()).failure().message().find("intern its name again") != std::string_view::npos);
     CHECK(engine.try_totals(0ms).status() == Status::Ok);
 
     // The message has the whole path, however long it is.
@@ -67,6 +64,18 @@ void calls_are_refused_with_their_reasons() {
     CHECK(Engine::try_restore({}, std::string_view("TOLLGATE?"), 0ms).status() == Status::Damaged);
     CHECK(Engine::try_restore({}, {}, 0ms).status() == Status::Damaged);
     CHECK(Engine::try_restore(Config().layers(2), {}, 0ms).status() == Status::OutOfRange);
+}
+
+void a_time_out_of_range_is_an_error(tollgate::Time bad) {
+    const Engine engine = must(Engine::try_make({}));
+    const Principal alice = must(engine.try_intern("alice", 0ms));
+    CHECK(engine.track(alice, 1, bad).throttled());
+    CHECK(engine.refusal(alice, std::nullopt, 1, bad) == tollgate::Refusal::Time);
+    CHECK(engine.try_intern("alice", bad).status() == Status::OutOfRange);
+    CHECK(engine.try_stats(alice, bad).status() == Status::OutOfRange);
+    CHECK(engine.try_sources(alice, bad).status() == Status::OutOfRange);
+    CHECK(engine.try_set_quota("alice", {1.0, 0.0}, bad).failure().message().rfind("now_ms = ", 0) == 0);
+    CHECK(engine.track(alice, 1, 0ms).admitted());
 }
 
 void results_are_read_as_optionals_are() {
@@ -105,9 +114,9 @@ void throwing_forms_say_the_same() {
     CHECK(thrown(Status::OutOfRange, [&] { engine.set_default_quota({0.0, 0.0}, 0ms); }) != "nothing was thrown");
     CHECK(thrown(Status::NotUtf8, [&] { engine.set_unlimited("\xff", 0ms); }) != "nothing was thrown");
     CHECK(thrown(Status::NotUtf8, [&] { engine.clear_quota("\xff", 0ms); }) != "nothing was thrown");
-    CHECK(thrown(Status::Stale, [&] { (void)engine.stats(Principal(), 0ms); }) != "nothing was thrown");
-    CHECK(thrown(Status::Stale, [&] { (void)engine.sources(Principal(), 0ms); }) != "nothing was thrown");
-    CHECK(thrown(Status::Stale, [&] { (void)engine.name(Principal()); }) != "nothing was thrown");
+    const Principal alice = engine.intern("alice", 0ms);
+    CHECK(thrown(Status::OutOfRange, [&] { (void)engine.stats(alice, -1ms); }) != "nothing was thrown");
+    CHECK(thrown(Status::OutOfRange, [&] { (void)engine.sources(alice, -1ms); }) != "nothing was thrown");
     CHECK(thrown(Status::Io, [&] { engine.snapshot(0ms).write("/nowhere/at/all"); }) != "nothing was thrown");
     CHECK(thrown(Status::Io, [] { (void)Engine::restore_file({}, "/nowhere/at/all", 0ms); }) != "nothing was thrown");
     CHECK(thrown(Status::Damaged, [] { (void)Engine::restore({}, {}, 0ms); }) != "nothing was thrown");
@@ -133,6 +142,8 @@ void throwing_forms_say_the_same() {
 void failures() {
     settings_are_refused_with_their_names();
     calls_are_refused_with_their_reasons();
+    a_time_out_of_range_is_an_error(-1ns);
+    a_time_out_of_range_is_an_error(tollgate::Time::from_ms(TOLLGATE_MAX_TIME_MS + 1));
     results_are_read_as_optionals_are();
 #if TOLLGATE_HAS_EXCEPTIONS
     throwing_forms_say_the_same();

@@ -50,18 +50,19 @@ void overflow() {
 void heap_overflow() {
     const auto engine = *tollgate::Engine::try_make({});
     for (const char* name : {"a", "b", "c", "d"}) {
-        (void)engine.try_intern(name, tollgate::Time::from_ms(0));
+        const auto now = tollgate::Time::from_ms(0);
+        (void)engine.track(*engine.try_intern(name, now), 1, now);
     }
-    auto* handles = new std::uint32_t[2];
+    auto* listed = new tollgate_principal*[2];
     std::size_t count = 0;
-    tollgate_list_principals(engine.handle(), handles, 4, &count);
-    delete[] handles;
+    tollgate_list_principals(engine.handle(), listed, 4, &count);
+    delete[] listed;
 }
 
 void used_after_free() {
     tollgate_engine* engine = (*tollgate::Engine::try_make({})).release();
     tollgate_engine_free(engine);
-    std::printf("%d\n", static_cast<int>(tollgate_is_live(engine, 1)));
+    std::printf("%d\n", static_cast<int>(tollgate_key_of(engine, "a", 1)));
 }
 
 void leak() {
@@ -70,7 +71,9 @@ void leak() {
 
 void none() {
     const auto engine = *tollgate::Engine::try_make({});
-    twice([&] { (void)engine.try_intern("a", tollgate::Time::from_ms(0)); });
+    const auto now = tollgate::Time::from_ms(0);
+    const auto alice = *engine.try_intern("a", now);
+    twice([&] { (void)engine.track(alice, 1, now); });
 }
 
 } // namespace

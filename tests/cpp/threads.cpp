@@ -48,7 +48,7 @@ void stir(const Engine& engine, const std::atomic<bool>& done) {
         (void)engine.try_set_quota(name, {static_cast<double>(round % 9 + 1), 0.5}, now);
         (void)engine.try_stats(other, now);
         (void)engine.try_totals(now);
-        (void)engine.try_name(other);
+        (void)other.name();
         (void)engine.sweep(now);
         if (round % 16 == 0) {
             const auto snapshot = *engine.try_snapshot(now);

@@ -45,9 +45,8 @@ static_assert(Time::from_ms(UINT64_MAX).ms() == UINT64_MAX);
 static_assert(std::is_trivially_copyable_v<Time> && sizeof(Time) == 8);
 static_assert(!std::is_convertible_v<std::uint64_t, Time> && !std::is_convertible_v<int, Time>, "a number has no unit");
 
-static_assert(Principal() == Principal(0) && Principal(1) != Principal(2));
-static_assert(Principal(TOLLGATE_PRINCIPAL_OVERFLOW).is_overflow() && !Principal().is_overflow());
-static_assert(std::is_trivially_copyable_v<Principal> && sizeof(Principal) == 4);
+static_assert(!std::is_default_constructible_v<Principal>, "each principal has a name");
+static_assert(std::is_nothrow_copy_constructible_v<Principal> && std::is_nothrow_copy_assignable_v<Principal>);
 static_assert(!std::is_convertible_v<std::uint32_t, Principal>, "an ID is not taken for a principal");
 
 static_assert(Decision(0).known() && !Decision(0).retry_after());
@@ -55,7 +54,7 @@ static_assert(Decision(1).admitted() && !Decision(1).retry_after());
 static_assert(Decision(2 | std::uint64_t{7} << 32).throttled());
 static_assert(Decision(2 | std::uint64_t{7} << 32).retry_after() == 7ms);
 static_assert(Decision(2 | std::uint64_t{UINT32_MAX} << 32).retry_after() == 4'294'967'295ms);
-static_assert(Decision(3).stale() && !Decision(3 | std::uint64_t{7} << 32).retry_after());
+static_assert(!Decision(4 | std::uint64_t{7} << 32).retry_after());
 static_assert(Decision(255).kind() == Kind::Fault);
 static_assert(Decision(4).kind() == Kind::New && Decision(4).packed() == 4);
 static_assert(std::is_trivially_copyable_v<Decision> && sizeof(Decision) == 8);
@@ -78,9 +77,11 @@ void time_and_values() {
     CHECK(Time(std::chrono::system_clock::now()).ms() > 1'600'000'000'000);
 
     std::unordered_map<Principal, int> counted;
-    counted[Principal(7)]++;
-    counted[Principal(7)]++;
-    CHECK(counted.size() == 1 && counted[Principal(7)] == 2);
+    const auto engine = must(tollgate::Engine::try_make({}));
+    for (const char* name : {"alice", "bob", "alice"}) {
+        counted[must(engine.try_intern(name, 0ms))]++;
+    }
+    CHECK(counted.size() == 2 && counted[must(engine.try_intern("alice", 0ms))] == 2);
 
     const std::string text = "abc";
     const Bytes bytes = text;

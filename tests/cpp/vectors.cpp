@@ -93,12 +93,12 @@ void limiter(const json& one) {
             .default_quota({one.at("per_hour").get<double>(), one.at("burst").get<double>()})
             .window(std::chrono::milliseconds(one.at("window_ms").get<std::int64_t>()))
             .layers(one.at("layers").get<std::uint32_t>())));
-    tollgate::Principal alice;
+    std::optional<tollgate::Principal> alice;
     each_step(one, [&](const Step& step) {
         if (step.number == 0) {
             alice = must(engine.try_intern("alice", step.at()));
         }
-        const auto decision = engine.track(alice, step.said.at("pid").get<std::uint64_t>(), step.at());
+        const auto decision = engine.track(*alice, step.said.at("pid").get<std::uint64_t>(), step.at());
         const char* said = decision.known() ? "known" : decision.admitted() ? "admitted" : "throttled";
         check(step.said.at("decision") == said && (decision.throttled() || said[0] != 't'), step.name.c_str(),
               step.number, "decision");

@@ -5,7 +5,7 @@
 use crate::binomial::most_wrong;
 use crate::random::Random;
 use std::collections::HashSet;
-use tollgate::{Config, ConfigBuilder, Decision, Engine, PrincipalId};
+use tollgate::{Config, ConfigBuilder, Decision, Engine, Principal};
 
 const RATES: [f64; 4] = [0.05, 0.01, 0.001, 0.0001];
 const LAYERS: [u32; 4] = [3, 4, 8, 16];
@@ -47,13 +47,13 @@ fn config(rate: f64, layers: u32) -> ConfigBuilder {
 
 /// An engine without a quota, and a principal whose next layer has room for `per_layer` IDs, a
 /// power of two, because that many came in its first period.
-fn engine(rate: f64, layers: u32, per_layer: u64, blocks: &mut Blocks) -> (Engine, PrincipalId) {
+fn engine(rate: f64, layers: u32, per_layer: u64, blocks: &mut Blocks) -> (Engine, Principal) {
     let engine = Engine::new(config(rate, layers).build().expect("legal settings"));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     for pid in blocks.ids(per_layer, false) {
         assert_eq!(engine.remember(alice, pid, 0), Decision::Known);
     }
-    (engine, alice)
+    (engine, alice.clone())
 }
 
 /// Fills each layer to `fill` of its capacity. Returns the share of never-seen IDs that are called
@@ -65,12 +65,12 @@ fn measured(rate: f64, layers: u32, per_layer: u64, fill: f64, asked: u64) -> f6
     let each = (per_layer as f64 * fill) as u64;
     for layer in 1..=u64::from(layers) {
         for pid in blocks.ids(each, false) {
-            assert_eq!(engine.remember(alice, pid, layer * period), Decision::Known);
+            assert_eq!(engine.remember(&alice, pid, layer * period), Decision::Known);
         }
     }
     // The first period has expired.
     let now = engine.config().window_ms().max(u64::from(layers) * period);
-    let stats = engine.stats(alice, now).expect("live");
+    let stats = engine.stats(&alice, now);
     assert_eq!(engine.totals(now).evicted_layers, 0);
     if fill > 0.0 {
         assert!(stats.layers >= u64::from(layers), "{} layers", stats.layers);
@@ -78,7 +78,7 @@ fn measured(rate: f64, layers: u32, per_layer: u64, fill: f64, asked: u64) -> f6
         // An id that an older layer wrongly calls known is counted as moved, not as added.
         assert!(recorded > 1.0 - 2.0 * rate && recorded <= 1.0, "{recorded} of the IDs recorded");
     }
-    let wrong = blocks.ids(asked, true).filter(|&pid| engine.contains(alice, pid, now)).count() as u64;
+    let wrong = blocks.ids(asked, true).filter(|&pid| engine.contains(&alice, pid, now)).count() as u64;
     let allowed = most_wrong(asked, rate);
     assert!(wrong <= allowed, "P {rate}, L {layers}, fill {fill}: {wrong} of {asked}, {allowed} allowed");
     wrong as f64 / asked as f64
@@ -89,14 +89,14 @@ fn bytes_per_id(rate: f64, layers: u32, per_layer: u64) -> f64 {
     let mut blocks = Blocks::new(1);
     let (engine, alice) = engine(rate, layers, per_layer, &mut blocks);
     let now = engine.config().layer_period_ms();
-    let before = engine.stats(alice, now).expect("live");
+    let before = engine.stats(&alice, now);
     let mut recorded = 0;
     let full = loop {
         for pid in blocks.ids(if recorded == 0 { per_layer * 9 / 10 } else { 1 }, false) {
-            assert_eq!(engine.remember(alice, pid, now), Decision::Known);
+            assert_eq!(engine.remember(&alice, pid, now), Decision::Known);
             recorded += 1;
         }
-        let stats = engine.stats(alice, now).expect("live");
+        let stats = engine.stats(&alice, now);
         if stats.fill >= 1.0 {
             break stats;
         }

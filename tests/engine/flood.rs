@@ -29,7 +29,7 @@ impl Flood {
         let config = Config::builder().seed(self.seed).default_quota(Some(quota));
         let config = config.false_positive_rate(self.false_positive_rate).build().expect("legal settings");
         let engine = Engine::new(config);
-        let user = engine.intern("user", 0);
+        let user = &engine.intern("user", 0);
         let mut pid = self.seed << 40;
         let hour = |hour| {
             let mut counts = Hour { uncharged: 0, rate_told: 0.0 };
@@ -40,7 +40,7 @@ impl Flood {
                     counts.uncharged += u64::from(engine.track(user, pid, now) == Decision::Known);
                 }
                 if second % 60 == 0 {
-                    counts.rate_told += engine.stats(user, now).expect("live").false_positive_rate / 60.0;
+                    counts.rate_told += engine.stats(user, now).false_positive_rate / 60.0;
                 }
             }
             counts
@@ -105,7 +105,7 @@ fn long_an_attacker_who_keeps_what_passed_gains_no_more_than_the_rate_allows() {
     let quota = 1000;
     let config = Config::builder().seed(7).default_quota(Quota::per_hour(f64::from(quota), 1.0).ok());
     let engine = Engine::new(config.build().expect("legal settings"));
-    let user = engine.intern("user", 0);
+    let user = &engine.intern("user", 0);
     let (mut held, mut pid) = (Vec::new(), 0);
     for minute in 0..6 * 60 {
         let now = minute * 60_000;

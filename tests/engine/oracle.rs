@@ -12,7 +12,7 @@
 
 use proptest::prelude::*;
 use std::collections::{HashMap, HashSet};
-use tollgate::{Config, Decision, Engine, Limiter, PrincipalId, Quota, Touch};
+use tollgate::{Config, Decision, Engine, Limiter, Principal, Quota, Touch};
 
 /// The most never-seen IDs that one run may call Known: it makes some thousand calls at P = 1e-6.
 const WRONG: usize = 1;
@@ -86,6 +86,8 @@ struct ModelPrincipal {
     last_seen: HashMap<u64, u64>,
     meter: Box<dyn Meter>,
     last_call: u64,
+    /// Whether a call has given the principal a place.
+    has_recorded: bool,
 }
 
 impl ModelBucket {
@@ -251,7 +253,7 @@ fn an_op() -> impl Strategy<Value = Op> {
 
 struct Run {
     engine: Engine,
-    ids: Vec<PrincipalId>,
+    ids: Vec<Principal>,
     limiter: Limiter,
     models: Vec<ModelPrincipal>,
     quotas: Vec<Option<ModelQuota>>,
@@ -296,6 +298,7 @@ impl Run {
                     last_seen: HashMap::new(),
                     meter: meter(limiter, default, window_ms, 0),
                     last_call: 0,
+                    has_recorded: false,
                 })
                 .collect(),
             quotas: vec![default; 3],
@@ -313,22 +316,24 @@ impl Run {
         self.now = self.now.max(self.given_ms);
     }
 
-    /// Before a call: brings the principal's handle and model up to date.
-    fn enter(&mut self, principal: usize) -> PrincipalId {
+    /// Before a call: brings the principal's model up to date.
+    fn enter(&mut self, principal: usize) -> Principal {
         self.advance();
-        if !self.engine.is_live(self.ids[principal]) {
+        _ = self.engine.intern(NAMES[principal], self.given_ms);
+        if self.engine.stats(&self.ids[principal], self.given_ms).bytes == 0 {
             let model = &mut self.models[principal];
             model.meter.refill(self.now);
-            assert!(self.now - model.last_call >= self.window_ms, "dropped though not idle");
-            assert!(model.meter.is_full(), "dropped with a limiter that is not full");
+            let is_idle = self.now - model.last_call >= self.window_ms;
+            let had_place = std::mem::take(&mut model.has_recorded);
+            assert!(is_idle || !had_place, "dropped though not idle");
+            assert!(model.meter.is_full() || !had_place, "dropped with a limiter that is not full");
             model.last_seen.clear();
             model.meter = meter(self.limiter, self.quotas[principal], self.window_ms, self.now);
-            self.ids[principal] = self.engine.intern(NAMES[principal], self.given_ms);
         }
         let model = &mut self.models[principal];
         model.meter.refill(self.now);
         model.last_call = self.now;
-        self.ids[principal]
+        self.ids[principal].clone()
     }
 
     fn memory(&self, principal: usize, pid: u64) -> Memory {
@@ -340,6 +345,7 @@ impl Run {
     }
 
     fn saw(&mut self, principal: usize, pid: u64) {
+        self.models[principal].has_recorded = true;
         self.models[principal].last_seen.insert(pid, self.now);
     }
 
@@ -351,7 +357,7 @@ impl Run {
     fn track(&mut self, principal: usize, pid: u64) {
         let id = self.enter(principal);
         let memory = self.memory(principal, pid);
-        let decision = self.engine.track(id, pid, self.given_ms);
+        let decision = self.engine.track(&id, pid, self.given_ms);
         let has_token = self.models[principal].meter.has_token();
         match decision {
             Decision::Known => {
@@ -371,9 +377,8 @@ impl Run {
                 assert!(!has_token, "throttled with a token at {}", self.now);
                 assert!((1..=30_000).contains(&retry_after_ms));
                 // A throttled id is not remembered.
-                assert!(!self.engine.contains(id, pid, self.given_ms));
+                assert!(!self.engine.contains(&id, pid, self.given_ms));
             }
-            Decision::Stale => panic!("stale though live a moment ago"),
         }
     }
 
@@ -386,8 +391,8 @@ impl Run {
             Op::Touch { principal, pid } => {
                 let id = self.enter(principal);
                 let memory = self.memory(principal, pid);
-                let before = self.engine.stats(id, self.given_ms).unwrap();
-                match self.engine.touch(id, pid, self.given_ms) {
+                let before = self.engine.stats(&id, self.given_ms);
+                match self.engine.touch(&id, pid, self.given_ms) {
                     Touch::Known => {
                         if memory == Memory::Gone {
                             self.called_known_wrongly(principal, pid);
@@ -395,34 +400,33 @@ impl Run {
                         self.saw(principal, pid);
                     }
                     Touch::New => assert!(memory != Memory::Sure),
-                    Touch::Stale => panic!("stale though live a moment ago"),
                 }
-                let after = self.engine.stats(id, self.given_ms).unwrap();
+                let after = self.engine.stats(&id, self.given_ms);
                 assert_eq!((before.admitted, before.throttled), (after.admitted, after.throttled));
             }
             Op::Remember { principal, pid } => {
                 let id = self.enter(principal);
-                assert_eq!(self.engine.remember(id, pid, self.given_ms), Decision::Known);
+                assert_eq!(self.engine.remember(&id, pid, self.given_ms), Decision::Known);
                 self.saw(principal, pid);
             }
             Op::Contains { principal, pid } => {
                 // A read does not move the engine's time, so the model asks at the same moment.
                 let id = self.enter(principal);
-                let known = self.engine.contains(id, pid, self.given_ms);
+                let known = self.engine.contains(&id, pid, self.given_ms);
                 match self.memory(principal, pid) {
                     Memory::Sure => assert!(known),
                     Memory::Gone if known => self.called_known_wrongly(principal, pid),
                     _ => {}
                 }
                 // The model has noted a call, so the engine gets one too.
-                let _ = self.engine.touch(id, u64::MAX, self.given_ms);
+                let _ = self.engine.touch(&id, u64::MAX, self.given_ms);
             }
             Op::SetQuota { principal, quota } => {
                 self.enter(principal);
                 self.engine.set_quota(NAMES[principal], quota.map(ModelQuota::real), self.given_ms).unwrap();
                 self.models[principal].meter.set_quota(quota, self.now);
                 self.quotas[principal] = quota;
-                let _ = self.engine.touch(self.ids[principal], u64::MAX, self.given_ms);
+                let _ = self.engine.touch(&self.ids[principal], u64::MAX, self.given_ms);
             }
             Op::Sweep => {
                 self.advance();

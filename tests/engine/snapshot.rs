@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use std::fs;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use tollgate::{
-    snapshot, Config, ConfigBuilder, Decision, Engine, Limiter, PrincipalId, Quota, Restored, SnapshotError,
+    snapshot, Config, ConfigBuilder, Decision, Engine, Limiter, Principal, Quota, Restored, SnapshotError,
 };
 
 const HOUR: u64 = 3_600_000;
@@ -27,24 +27,22 @@ fn restore(builder: ConfigBuilder, bytes: &[u8], now: u64) -> (Engine, Restored)
     Engine::restore(builder.seed(99).build().unwrap(), bytes, now).unwrap()
 }
 
-fn admit(engine: &Engine, id: PrincipalId, pids: std::ops::Range<u64>, now: u64) {
+fn admit(engine: &Engine, id: &Principal, pids: std::ops::Range<u64>, now: u64) {
     pids.for_each(|pid| assert!(matches!(engine.track(id, pid, now), Decision::Admitted | Decision::Known)));
 }
 
 /// An engine with a small principal, one that has outgrown its exact set, one with layers of
-/// several periods, and IDs in the overflow principal.
+/// several periods, and a late one.
 fn lived_in() -> Engine {
     let engine = engine(limited(10_000.0));
-    admit(&engine, engine.intern("small", 0), 0..40, 0);
-    let large = engine.intern("large", 0);
-    let grown = engine.intern("grown", 0);
+    admit(&engine, &engine.intern("small", 0), 0..40, 0);
+    let large = &engine.intern("large", 0);
+    let grown = &engine.intern("grown", 0);
     for (period, new) in [(0, 0..0), (1, 0..0), (2, 0..64), (3, 64..80)] {
         admit(&engine, large, period * 500..(period + 1) * 500, period * PERIOD);
         admit(&engine, grown, new, period * PERIOD);
     }
-    let (filler, beyond) = (engine.intern("filler", 3 * PERIOD), engine.intern("beyond", 3 * PERIOD));
-    assert!(filler != PrincipalId::OVERFLOW && beyond == PrincipalId::OVERFLOW);
-    admit(&engine, PrincipalId::OVERFLOW, 0..100, 3 * PERIOD);
+    admit(&engine, &engine.intern("late", 3 * PERIOD), 0..100, 3 * PERIOD);
     engine
 }
 
@@ -56,7 +54,7 @@ fn what_was_known_is_known_and_stays_so_for_what_is_left_of_its_window() {
     assert_eq!(restored.principals_left_out + restored.layers_left_out, 0);
     assert_eq!(restored.principals, 4);
     for name in ["small", "large", "grown"] {
-        let (old, new) = (before.intern(name, now), after.intern(name, now));
+        let (old, new) = (&before.intern(name, now), &after.intern(name, now));
         for later in [now, HOUR - 1, HOUR, HOUR + PERIOD, 2 * HOUR] {
             for pid in 0..2000 {
                 let (was, is) = (before.contains(old, pid, later), after.contains(new, pid, later));
@@ -64,9 +62,9 @@ fn what_was_known_is_known_and_stays_so_for_what_is_left_of_its_window() {
             }
         }
     }
-    assert!((0..100).all(|pid| after.contains(PrincipalId::OVERFLOW, pid, now)));
+    assert!((0..100).all(|pid| after.contains(&after.intern("late", now), pid, now)));
     // Known IDs cost nothing, and new ones are charged.
-    let large = after.intern("large", now);
+    let large = &after.intern("large", now);
     assert_eq!(after.track(large, 1999, now), Decision::Known);
     assert_eq!(after.track(large, 1 << 40, now), Decision::Admitted);
 }
@@ -76,13 +74,13 @@ fn what_was_known_is_known_and_stays_so_for_what_is_left_of_its_window() {
 fn ids_that_came_back_after_their_layer_expired_still_count_as_live() {
     let now = HOUR + PERIOD;
     let before = engine(builder());
-    let id = before.intern("alice", 0);
+    let id = &before.intern("alice", 0);
     admit(&before, id, 0..100, 0);
     admit(&before, id, 200..300, PERIOD);
     admit(&before, id, 200..250, now);
     let (after, _) = restore(builder(), &before.snapshot(now), now);
     for engine in [before, after] {
-        let stats = engine.stats(engine.intern("alice", now), now).unwrap();
+        let stats = engine.stats(&engine.intern("alice", now), now);
         assert_eq!((stats.live_pids, stats.fill), (50, 50.0 / 64.0));
     }
 }
@@ -90,13 +88,13 @@ fn ids_that_came_back_after_their_layer_expired_still_count_as_live() {
 #[test]
 fn counters_and_tokens_go_on() {
     let before = engine(limited(10.0));
-    let alice = before.intern("alice", 0);
+    let alice = &before.intern("alice", 0);
     for pid in (0..15).chain(0..3) {
-        assert_ne!(before.track(alice, pid, 0), Decision::Stale);
+        _ = before.track(alice, pid, 0);
     }
     let (after, _) = restore(limited(10.0), &before.snapshot(0), 0);
-    let alice = after.intern("alice", 0);
-    let stats = after.stats(alice, 0).unwrap();
+    let alice = &after.intern("alice", 0);
+    let stats = after.stats(alice, 0);
     assert_eq!((stats.known, stats.admitted, stats.throttled, stats.live_pids), (3, 10, 5, 10));
     let totals = after.totals(0).stats;
     assert_eq!((totals.known, totals.admitted, totals.throttled), (3, 10, 5));
@@ -104,7 +102,7 @@ fn counters_and_tokens_go_on() {
     assert!(matches!(after.track(alice, 77, 0), Decision::Throttled { .. }));
     // Half an hour of downtime refills as much as half an hour of service.
     let (after, _) = restore(limited(10.0), &before.snapshot(0), HOUR / 2);
-    let tokens = after.stats(after.intern("alice", HOUR / 2), HOUR / 2).unwrap().tokens;
+    let tokens = after.stats(&after.intern("alice", HOUR / 2), HOUR / 2).tokens;
     assert!((tokens - 5.0).abs() < 1e-6, "{tokens} tokens");
 }
 
@@ -119,9 +117,9 @@ fn tokens_of_a_name_with_its_own_quota_go_on() {
     for default in [None, Some(Quota::per_hour(1.0, 1.0).unwrap())] {
         for spent in [4, 10] {
             let before = engine(builder().default_quota(default));
-            admit(&before, own(&before), 0..spent, 0);
+            admit(&before, &own(&before), 0..spent, 0);
             let (after, _) = restore(builder().default_quota(default), &before.snapshot(0), 0);
-            let tokens = after.stats(own(&after), 0).unwrap().tokens;
+            let tokens = after.stats(&own(&after), 0).tokens;
             assert!((tokens - (10 - spent) as f64).abs() < 1e-6, "{default:?}, {spent} spent: {tokens}");
         }
     }
@@ -135,12 +133,11 @@ fn no_window_across_a_restart_holds_more_than_its_quota() {
         builder().window_ms(HOUR).limiter(Limiter::Windowed).default_quota(Some(quota))
     };
     let before = engine(windowed());
-    admit(&before, before.intern("alice", 0), 0..6, 0);
-    admit(&before, before.intern("alice", 0), 6..10, HOUR / 2);
+    admit(&before, &before.intern("alice", 0), 0..6, 0);
+    admit(&before, &before.intern("alice", 0), 6..10, HOUR / 2);
     let (after, _) = restore(windowed(), &before.snapshot(HOUR / 2), HOUR / 2);
-    let alice = after.intern("alice", HOUR / 2);
-    let tokens =
-        [HOUR - 1, HOUR, HOUR * 3 / 2 - 1, HOUR * 3 / 2].map(|now| after.stats(alice, now).unwrap().tokens);
+    let alice = &after.intern("alice", HOUR / 2);
+    let tokens = [HOUR - 1, HOUR, HOUR * 3 / 2 - 1, HOUR * 3 / 2].map(|now| after.stats(alice, now).tokens);
     assert_eq!(tokens, [0.0, 6.0, 6.0, 10.0]);
 }
 
@@ -154,10 +151,10 @@ fn a_quota_set_after_a_restore_hands_out_no_second_burst() {
                 let config = || builder().limiter(limiter).default_quota(quota(default));
                 let before = engine(config());
                 before.set_quota("alice", quota(100.0), 0).unwrap();
-                admit(&before, before.intern("alice", 0), 0..1, 0);
+                admit(&before, &before.intern("alice", 0), 0..1, 0);
                 let (after, _) = restore(config(), &before.snapshot(0), 0);
                 let now = hours * HOUR;
-                let alice = after.intern("alice", now);
+                let alice = &after.intern("alice", now);
                 let mut pids = 1000..;
                 let mut admitted = || {
                     pids.by_ref()
@@ -188,19 +185,19 @@ fn calls_before_the_quota_is_set_again_cost_one_token_each() {
     let quota = |rate| Some(Quota::per_hour(rate, 1.0).unwrap());
     let before = engine(limited(10.0));
     before.set_quota("alice", quota(1000.0), 0).unwrap();
-    admit(&before, before.intern("alice", 0), 0..100, 0);
+    admit(&before, &before.intern("alice", 0), 0..100, 0);
     let (after, _) = restore(limited(10.0), &before.snapshot(0), 0);
-    let alice = after.intern("alice", 0);
+    let alice = &after.intern("alice", 0);
     admit(&after, alice, 100..105, 0);
     after.set_default_quota(quota(20.0), 0);
     admit(&after, alice, 105..107, 0);
     after.set_quota("alice", quota(1000.0), 0).unwrap();
-    let tokens = after.stats(alice, 0).unwrap().tokens;
+    let tokens = after.stats(alice, 0).tokens;
     assert!((tokens - 893.0).abs() < 1e-3, "{tokens} tokens");
     // Later changes of the quota keep and cut tokens as usual.
     after.set_quota("alice", quota(50.0), 0).unwrap();
     after.set_quota("alice", quota(1000.0), 0).unwrap();
-    assert!((after.stats(alice, 0).unwrap().tokens - 50.0).abs() < 1e-3);
+    assert!((after.stats(alice, 0).tokens - 50.0).abs() < 1e-3);
 }
 
 /// The window or limiter of the default quota may have counted less than the snapshot.
@@ -209,13 +206,13 @@ fn a_smaller_default_between_restore_and_quota_forgets_nothing() {
     let quota = |burst| Some(Quota::per_hour(100.0, burst).unwrap());
     for limiter in [Limiter::TokenBucket, Limiter::Windowed] {
         let before = engine(builder().limiter(limiter).default_quota(quota(1.0)));
-        admit(&before, before.intern("alice", 0), 0..100, 0);
+        admit(&before, &before.intern("alice", 0), 0..100, 0);
         let config = builder().limiter(Limiter::Windowed).default_quota(quota(0.0));
         let (after, _) = restore(config, &before.snapshot(0), 0);
         // Without a burst, one id at a time is admitted.
-        admit(&after, after.intern("alice", HOUR / 2), 100..101, HOUR / 2);
+        admit(&after, &after.intern("alice", HOUR / 2), 100..101, HOUR / 2);
         after.set_quota("alice", quota(1.0), HOUR / 2).unwrap();
-        let tokens = after.stats(after.intern("alice", HOUR / 2), HOUR / 2).unwrap().tokens;
+        let tokens = after.stats(&after.intern("alice", HOUR / 2), HOUR / 2).tokens;
         assert_eq!(tokens, 0.0, "{limiter:?}");
     }
 }
@@ -227,19 +224,19 @@ fn two_restarts_in_a_row_hand_out_nothing() {
     for limiter in [Limiter::TokenBucket, Limiter::Windowed] {
         let first = engine(builder().limiter(limiter));
         first.set_quota("alice", quota, 0).unwrap();
-        admit(&first, first.intern("alice", 0), 0..10, 0);
+        admit(&first, &first.intern("alice", 0), 0..10, 0);
         let (second, _) = restore(builder().limiter(limiter), &first.snapshot(0), 0);
         let (third, _) = restore(builder().limiter(limiter), &second.snapshot(0), 0);
         third.set_quota("alice", quota, 0).unwrap();
-        let tokens = third.stats(third.intern("alice", 0), 0).unwrap().tokens;
+        let tokens = third.stats(&third.intern("alice", 0), 0).tokens;
         assert!(tokens < 1e-6, "{limiter:?}: {tokens} tokens");
     }
 }
 
-/// A small snapshot that has a set, a layer and the overflow principal.
+/// A small snapshot that has a set and a layer.
 fn a_small_snapshot() -> Vec<u8> {
     let engine = engine(builder().max_principals(1));
-    let alice = engine.intern("a", 0);
+    let alice = &engine.intern("a", 0);
     admit(&engine, alice, 0..65, 0);
     engine.snapshot(0)
 }
@@ -291,7 +288,7 @@ fn a_shorter_window_keeps_what_is_live_in_it() {
     let now = 3 * PERIOD;
     let (after, restored) = restore(limited(10_000.0).window_ms(HOUR / 2), &before.snapshot(now), now);
     assert!(restored.layers_left_out >= 1, "{restored:?}");
-    let large = after.intern("large", now);
+    let large = &after.intern("large", now);
     assert!((1000..2000).all(|pid| after.contains(large, pid, now)));
     assert!(!after.contains(large, 0, now));
 }
@@ -304,12 +301,12 @@ fn a_shorter_window_keeps_keys_that_came_a_second_ago() {
         let before = engine(config());
         let now = PERIOD - 1;
         for at in [0, now - 1000] {
-            admit(&before, before.intern("alice", at), 0..1_000, at);
+            admit(&before, &before.intern("alice", at), 0..1_000, at);
         }
         let (first, _) = restore(config().window_ms(60_000), &before.snapshot(now), now);
         let (second, _) = restore(config().window_ms(60_000), &first.snapshot(now), now);
         for engine in [first, second] {
-            let alice = engine.intern("alice", now);
+            let alice = &engine.intern("alice", now);
             let known = |at| (0..1_000).filter(|&key| engine.contains(alice, key, at)).count();
             assert_eq!([known(now + 44_000), known(now + 60_000)], [1_000, 0]);
         }
@@ -325,9 +322,9 @@ fn a_snapshot_of_version_4_goes_on_under_a_key_limit() {
     assert_eq!(snapshot[8], 4);
     for now in (0..8).map(|period| start + period * PERIOD) {
         let (engine, _) = restore(config(), &snapshot, now);
-        let large = engine.intern("large", now);
+        let large = &engine.intern("large", now);
         assert!((1..=1010).all(|key| engine.track(large, key, now) == Decision::Known));
-        let stats = engine.stats(large, now).unwrap();
+        let stats = engine.stats(large, now);
         if now > start + HOUR {
             assert_eq!((stats.live_pids, stats.layers), (1_010, 0));
         }
@@ -342,7 +339,7 @@ fn a_snapshot_taken_under_calls_counts_each_key_of_a_key_limit_once() {
     const KEYS: u64 = 10_000;
     let config = || builder().default_key_limit(Some(KEYS)).monotonic_clock(true);
     let engine = engine(config());
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     admit(&engine, alice, 0..KEYS, 0);
     let (taken, now) = (AtomicU64::new(0), AtomicU64::new(0));
     std::thread::scope(|scope| {
@@ -350,7 +347,7 @@ fn a_snapshot_taken_under_calls_counts_each_key_of_a_key_limit_once() {
             while taken.load(Relaxed) < 100 {
                 // Time 0 is late, so it stands for the engine's own.
                 let (after, _) = restore(config(), &engine.snapshot(0), 0);
-                assert_eq!(after.stats(after.intern("alice", 0), 0).unwrap().live_pids, KEYS);
+                assert_eq!(after.stats(&after.intern("alice", 0), 0).live_pids, KEYS);
                 taken.fetch_add(u64::from(now.load(Relaxed) > 0), Relaxed);
             }
         });
@@ -374,8 +371,8 @@ proptest! {
     ) {
         let config = || builder().default_key_limit(Some(200));
         let before = engine(config());
-        admit(&before, before.intern("a", 0), 0..66, 0);
-        admit(&before, before.intern("a", 0), 0..70, PERIOD);
+        admit(&before, &before.intern("a", 0), 0..66, 0);
+        admit(&before, &before.intern("a", 0), 0..70, PERIOD);
         let mut bytes = before.snapshot(PERIOD);
         bytes.truncate(bytes.len() - 8);
         for (place, byte) in changes {
@@ -383,9 +380,9 @@ proptest! {
         }
         bytes.extend(xxhash_rust::xxh3::xxh3_64(&bytes).to_le_bytes());
         if let Ok((after, _)) = Engine::restore(config().build().unwrap(), &bytes, PERIOD) {
-            let id = after.intern("a", PERIOD);
+            let id = &after.intern("a", PERIOD);
             (0..300).for_each(|key| _ = after.track(id, key, 2 * PERIOD));
-            prop_assert!(after.stats(id, 2 * PERIOD).unwrap().live_pids <= 200);
+            prop_assert!(after.stats(id, 2 * PERIOD).live_pids <= 200);
             restore(config(), &after.snapshot(2 * PERIOD), 2 * PERIOD);
         }
     }
@@ -398,7 +395,7 @@ fn another_layer_count_and_rate_keep_all() {
     let config = limited(10_000.0).layers(12).false_positive_rate(0.01);
     let (after, restored) = restore(config, &before.snapshot(now), now);
     assert_eq!(restored.layers_left_out, 0);
-    let large = after.intern("large", now);
+    let large = &after.intern("large", now);
     assert!((0..2000).all(|pid| after.track(large, pid, now) == Decision::Known));
 }
 
@@ -407,14 +404,14 @@ fn expired_layers_leave_the_memory_to_live_ones() {
     let config = || builder().max_principals(100);
     let before = engine(config());
     let others = || (0..80).map(|number| format!("other {number}"));
-    others().for_each(|name| admit(&before, before.intern(&name, 0), 0..10_000, 0));
+    others().for_each(|name| admit(&before, &before.intern(&name, 0), 0..10_000, 0));
     // These calls keep the principals live, and record no key.
-    others().for_each(|name| _ = before.touch(before.intern(&name, 3 * PERIOD), u64::MAX, 3 * PERIOD));
-    admit(&before, before.intern("alice", 3 * PERIOD), 0..50_000, 3 * PERIOD);
+    others().for_each(|name| _ = before.touch(&before.intern(&name, 3 * PERIOD), u64::MAX, 3 * PERIOD));
+    admit(&before, &before.intern("alice", 3 * PERIOD), 0..50_000, 3 * PERIOD);
 
     let (after, restored) = restore(config().max_memory_bytes(1 << 20), &before.snapshot(3 * PERIOD), HOUR);
     assert!(restored.layers_left_out > 0, "{restored:?}");
-    let alice = after.intern("alice", HOUR);
+    let alice = &after.intern("alice", HOUR);
     assert!((0..50_000).all(|pid| after.contains(alice, pid, HOUR)));
 }
 
@@ -427,7 +424,7 @@ fn what_does_not_fit_is_left_out_and_counted() {
     assert_eq!(after.totals(now).principals, 2);
 
     let before = engine(builder());
-    let alice = before.intern("alice", 0);
+    let alice = &before.intern("alice", 0);
     admit(&before, alice, 0..1_000_000, 0);
     let (after, restored) = restore(builder().max_memory_bytes(1 << 20), &before.snapshot(0), 0);
     assert!(restored.layers_left_out > 0, "{restored:?}");
@@ -471,34 +468,32 @@ fn only_the_owner_may_read_the_file() {
 #[test]
 fn a_snapshot_taken_under_calls_is_whole() {
     let engine = engine(builder());
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let mut among_calls = 0;
     std::thread::scope(|scope| {
         let writer = scope.spawn(|| admit(&engine, alice, 0..300_000, 0));
         while !writer.is_finished() {
-            let before = engine.stats(alice, 0).unwrap().admitted;
+            let before = engine.stats(alice, 0).admitted;
             among_calls += u64::from((1..300_000).contains(&before));
             let (after, _) = restore(builder(), &engine.snapshot(0), 0);
-            let alice = after.intern("alice", 0);
+            let alice = &after.intern("alice", 0);
             assert!((0..before).all(|pid| after.contains(alice, pid, 0)), "an id admitted before is missing");
         }
     });
     assert!(among_calls > 0, "no snapshot was taken under calls: the test showed nothing");
 }
 
-/// The overflow principal's layers had nearly all of the memory, and now more principals need a
-/// part of it.
+/// One principal's layers had nearly all of the memory, and now more slots need a part of it.
 #[test]
 fn a_restore_with_less_room_for_layers_leaves_some_out() {
     let before = engine(builder().max_memory_bytes(4 << 20).max_principals(1));
-    assert_ne!(before.intern("alice", 0), PrincipalId::OVERFLOW);
-    admit(&before, before.intern("bob", 0), 0..900_000, 0);
+    admit(&before, &before.intern("bob", 0), 0..900_000, 0);
     assert!(before.totals(0).memory_bytes > 3 << 20, "{} bytes", before.totals(0).memory_bytes);
     let (after, kept) =
         restore(builder().max_memory_bytes(4 << 20).max_principals(6_500), &before.snapshot(0), 0);
     assert!(kept.layers_left_out > 0 && kept.layers > 0, "{kept:?}");
     assert!(after.totals(0).memory_bytes <= 4 << 20);
-    // After two windows no layer is kept, not even one of the overflow principal.
+    // After two windows no layer is kept.
     let (_, kept) = restore(builder(), &before.snapshot(0), 2 * HOUR);
     assert_eq!(kept.layers, 0, "{kept:?}");
 }
@@ -513,7 +508,7 @@ fn a_snapshot_of_version_2_survives_a_second_restart() {
     assert_eq!((restored.principals, restored.layers), (4, 5));
     let (second, _) = restore(builder(), &first.snapshot(now), now);
     for engine in [&first, &second] {
-        let large = engine.intern("large", now);
+        let large = &engine.intern("large", now);
         assert_eq!((1..=1010).filter(|&pid| engine.contains(large, pid, now)).count(), 1010);
         admit(engine, large, 2000..5000, now);
         assert!((2000..5000).all(|pid| engine.contains(large, pid, now)));
@@ -523,24 +518,24 @@ fn a_snapshot_of_version_2_survives_a_second_restart() {
 #[test]
 fn a_window_counts_what_passed_before_and_after_a_restore() {
     let before = engine(limited(100.0).limiter(Limiter::Windowed));
-    admit(&before, before.intern("alice", 0), 0..50, 0);
+    admit(&before, &before.intern("alice", 0), 0..50, 0);
     let short = builder().limiter(Limiter::Windowed).default_quota(Quota::per_hour(100.0, 0.1).ok());
     let (after, _) = restore(short, &before.snapshot(0), PERIOD);
-    let alice = after.intern("alice", PERIOD);
+    let alice = &after.intern("alice", PERIOD);
     admit(&after, alice, 50..60, PERIOD);
     after.set_quota("alice", Quota::per_hour(100.0, 1.0).ok(), PERIOD).unwrap();
-    assert_eq!(after.stats(alice, PERIOD).unwrap().tokens, 40.0);
+    assert_eq!(after.stats(alice, PERIOD).tokens, 40.0);
 }
 
 #[test]
 fn a_sweep_between_a_restore_and_the_quota_hands_out_no_token() {
     let before = engine(limited(0.1));
-    admit(&before, before.intern("alice", 0), 0..1, 0);
+    admit(&before, &before.intern("alice", 0), 0..1, 0);
     let saved = before.snapshot(2 * HOUR);
     let (after, _) = restore(builder(), &saved, 2 * HOUR);
     after.sweep(2 * HOUR);
     after.set_quota("alice", Quota::per_hour(0.1, 1.0).ok(), 2 * HOUR).unwrap();
-    assert!(matches!(after.track(after.intern("alice", 2 * HOUR), 1, 2 * HOUR), Decision::Throttled { .. }));
+    assert!(matches!(after.track(&after.intern("alice", 2 * HOUR), 1, 2 * HOUR), Decision::Throttled { .. }));
     // No quota comes. The name goes when it would have gone without the restart.
     let (after, _) = restore(builder(), &saved, 2 * HOUR);
     for now in [3 * HOUR, 9 * HOUR, 21 * HOUR] {
@@ -592,17 +587,18 @@ fn a_full_limiter_of_version_6_stays_whole_through_further_restarts() {
 #[test]
 fn a_principal_takes_no_more_memory_than_in_older_releases() {
     let engine = Engine::new(Config::builder().seed(1).build().unwrap());
-    let bytes = engine.stats(engine.intern("", 0), 0).unwrap().bytes;
-    assert!(bytes <= 1448, "{bytes} bytes");
+    admit(&engine, &engine.intern("", 0), 0..1, 0);
+    let bytes = engine.stats(&engine.intern("", 0), 0).bytes;
+    assert!((1..=1448).contains(&bytes), "{bytes} bytes");
 }
 
 #[test]
 fn bytes_give_the_same_key_after_a_restore_and_another_one_in_another_engine() {
     let config = |seed| Config::builder().seed(seed).build().unwrap();
     let before = Engine::new(config(1));
-    assert_eq!(before.track(before.intern("alice", 0), before.key_of(b"phone"), 0), Decision::Admitted);
+    assert_eq!(before.track(&before.intern("alice", 0), before.key_of(b"phone"), 0), Decision::Admitted);
     let (engine, _) = Engine::restore(config(2), &before.snapshot(0), 0).unwrap();
-    assert!(engine.contains(engine.intern("alice", 0), engine.key_of(b"phone"), 0));
+    assert!(engine.contains(&engine.intern("alice", 0), engine.key_of(b"phone"), 0));
     assert_ne!(engine.key_of(b"phone"), engine.key_of(b"phone\0"));
     assert_ne!(engine.key_of(b"phone"), Engine::new(config(2)).key_of(b"phone"));
 }

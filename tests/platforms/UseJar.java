@@ -3,6 +3,7 @@ import io.tollgate.DispatchEstimator;
 import io.tollgate.Gcra;
 import io.tollgate.KeyLimiter;
 import io.tollgate.LayeredBloomFilter;
+import io.tollgate.Principal;
 import io.tollgate.TokenBucket;
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
@@ -90,7 +91,7 @@ public final class UseJar {
         }
         try (Tollgate engine =
                 Tollgate.create(TollgateConfig.builder().defaultQuota(1, 1).build())) {
-            int alice = engine.intern("alice", 0);
+            Principal alice = engine.intern("alice", 0);
             check(Decision.isAdmitted(engine.track(alice, 1, 0)), "the engine admits a producer ID");
             check(Decision.isThrottled(engine.track(alice, 2, 0)), "the engine throttles the next one");
         }

@@ -8,7 +8,7 @@ use crate::compat;
 use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
-use tollgate::{Config, Decision, Engine, Limiter, PrincipalId, Quota};
+use tollgate::{Config, Decision, Engine, Limiter, Principal, Quota};
 
 const NAMES: [&str; 5] = ["alice", "large", "small, Zoë", "shared", "own quota"];
 /// No snapshot has a higher key.
@@ -27,8 +27,8 @@ fn name_of(file: &Path) -> &str {
 
 /// The known keys now and after each quarter of an hour, the counters, the tokens, and whether two
 /// new keys pass (1) or not (2).
-fn describe(engine: &Engine, principal: PrincipalId, now_ms: u64) -> String {
-    let stats = engine.stats(principal, now_ms).unwrap();
+fn describe(engine: &Engine, principal: &Principal, now_ms: u64) -> String {
+    let stats = engine.stats(principal, now_ms);
     let mut text = "known IDs".to_owned();
     for minute in [0, 15, 30, 45, 60] {
         let is_known = |&key: &u64| engine.contains(principal, key, now_ms + minute * MINUTE_MS);
@@ -59,11 +59,14 @@ fn answers(snapshot: &[u8], limiter: Limiter, now_ms: u64) -> String {
         kept.principals, kept.layers, kept.principals_left_out, kept.layers_left_out
     );
     let mut restored = Vec::new();
-    engine.for_each_principal(|_, name| restored.push(name.to_owned()));
+    engine.for_each_principal(|principal| restored.push(principal.name().to_owned()));
     for name in NAMES.into_iter().filter(|name| restored.iter().any(|it| it == name)) {
-        writeln!(text, "  '{name}': {}", describe(&engine, engine.intern(name, now_ms), now_ms)).unwrap();
+        writeln!(text, "  '{name}': {}", describe(&engine, &engine.intern(name, now_ms), now_ms)).unwrap();
     }
-    writeln!(text, "  'overflow': {}", describe(&engine, PrincipalId::OVERFLOW, now_ms)).unwrap();
+    // The overflow principal's keys belong to no name, but its counters stay in the totals.
+    let of_names: u64 =
+        restored.iter().map(|name| engine.stats(&engine.intern(name, now_ms), now_ms).admitted).sum();
+    writeln!(text, "  'overflow': {} admitted", engine.totals(now_ms).stats.admitted - of_names).unwrap();
     text
 }
 
@@ -98,7 +101,7 @@ fn a_table_of_version_5_stays_at_its_key_limit() {
     let config = Config::builder().default_key_limit(Some(1_000)).seed(1).build().unwrap();
     let snapshot = crate::sample("snapshot-5/dadd7d4-c@2000.tollgate");
     let (engine, _) = Engine::restore(config, &snapshot, 2_000).unwrap();
-    let alice = engine.intern("alice", 2_000);
+    let alice = &engine.intern("alice", 2_000);
     assert!(engine.contains(alice, 1_001, 2_000));
     assert_eq!(engine.refusal(alice, None, 500, 2_000), Some(tollgate::Refusal::KeyLimit));
     assert!(engine.forget(alice, 1, 2_000));

@@ -176,7 +176,7 @@ fn throttled(applications: &[(Application, usize)], recommended: &Value) -> BTre
     let mut throttled = BTreeSet::new();
     for ((at_s, index), id) in starts.into_iter().zip(0..) {
         let now_ms = (START_MS + 1_000 * at_s) as u64;
-        let user = engine.intern(&format!("user{}", applications[index].1), now_ms);
+        let user = &engine.intern(&format!("user{}", applications[index].1), now_ms);
         if let Decision::Throttled { .. } = engine.track_from(user, index as u64, id, now_ms) {
             throttled.insert(index);
         }

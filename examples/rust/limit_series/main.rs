@@ -80,16 +80,16 @@ fn copy_scrape(engine: &Engine, job: &str, now_ms: u64) -> io::Result<Counts> {
     while let Some(line) = read_line(&mut input, &mut bytes)? {
         match line {
             Line::Comment => {}
-            Line::Sample(series) => match engine.track(principal, engine.key_of(series.as_bytes()), now_ms) {
-                Decision::Throttled { .. } => {
-                    counts.refused += 1;
-                    continue;
+            Line::Sample(series) => {
+                match engine.track(&principal, engine.key_of(series.as_bytes()), now_ms) {
+                    Decision::Throttled { .. } => {
+                        counts.refused += 1;
+                        continue;
+                    }
+                    Decision::Admitted => counts.new += 1,
+                    Decision::Known => counts.known += 1,
                 }
-                Decision::Admitted => counts.new += 1,
-                Decision::Known => counts.known += 1,
-                // A program that sweeps meanwhile must intern the name again, and repeat the call.
-                Decision::Stale => unreachable!("nothing sweeps during a scrape"),
-            },
+            }
             Line::Malformed => {
                 counts.malformed += 1;
                 continue;

@@ -9,8 +9,8 @@ use shuttle::rand::{thread_rng, Rng};
 use shuttle::thread;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
-use tollgate::Decision::{self, Admitted, Known, Stale};
-use tollgate::{ConfigBuilder, Engine, PrincipalId};
+use tollgate::Decision::{self, Admitted, Known};
+use tollgate::{ConfigBuilder, Engine, Principal};
 use tollgate_loom_tests::{quota, shuffle, PERIOD, WINDOW};
 
 const NAMES: [&str; 3] = ["alice", "bob", "carol"];
@@ -40,8 +40,8 @@ fn one_of(count: usize) -> usize {
     thread_rng().gen_range(0..count)
 }
 
-fn tokens(record: &Record, id: PrincipalId) -> f64 {
-    record.engine.stats(id, record.now()).unwrap().tokens
+fn tokens(record: &Record, id: &Principal) -> f64 {
+    record.engine.stats(id, record.now()).tokens
 }
 
 fn is_throttled(decision: Decision) -> bool {
@@ -63,7 +63,7 @@ fn counters_add_up(record: &Record) {
     );
     assert_eq!(totals.known, record.answered(|call| call.answer == Known), "known {}", record.story());
     assert_eq!(
-        totals.throttled,
+        totals.throttled + record.engine.totals(record.now()).overflow_interns,
         record.answered(|call| is_throttled(call.answer)),
         "throttled {}",
         record.story()
@@ -77,11 +77,11 @@ fn the_ids_are_told_apart() {
         let other = thread::spawn(|| ());
         for pid in 0..12 {
             let engine = Engine::new(config(1).build().unwrap());
-            let alice = engine.intern("alice", 0);
+            let alice = engine.place("alice", 0).unwrap();
             (0..12)
                 .filter(|&other| other != pid)
-                .for_each(|other| assert_eq!(engine.track(alice, other, 0), Admitted));
-            assert!(!engine.contains(alice, pid, 0));
+                .for_each(|other| assert_eq!(engine.track(&alice, other, 0), Admitted));
+            assert!(!engine.contains(&alice, pid, 0));
         }
         other.join().unwrap();
     });
@@ -93,11 +93,12 @@ fn the_ids_are_told_apart() {
 fn each_id_is_admitted_once_while_layers_rotate() {
     shuffle(60_000, || {
         let record = record(config(2));
-        let ids = [0, 1].map(|name| record.engine.intern(NAMES[name], 0));
+        let ids = [0, 1].map(|name| record.engine.place(NAMES[name], 0).unwrap());
+        let own_ids = ids.clone();
         let tracks = move |record: &Record| {
             for _ in 0..7 {
                 let name = one_of(2);
-                let _ = record.track(name, ids[name], one_of(5) as u64);
+                let _ = record.track(name, &own_ids[name], one_of(5) as u64);
             }
         };
         let time: Racer = Box::new(|record| {
@@ -108,7 +109,10 @@ fn each_id_is_admitted_once_while_layers_rotate() {
                 }
             }
         });
-        race(&record, vec![Box::new(tracks), Box::new(tracks), Box::new(tracks), time]);
+        race(
+            &record,
+            vec![Box::new(tracks.clone()), Box::new(tracks.clone()), Box::new(tracks.clone()), time],
+        );
         record.check(WINDOW, PERIOD, false);
         counters_add_up(&record);
     });
@@ -120,22 +124,23 @@ fn tokens_are_conserved() {
     const TOKENS: u32 = 5;
     shuffle(40_000, || {
         let record = record(config(2).default_quota(quota(TOKENS)));
-        let ids = [0, 1].map(|name| record.engine.intern(NAMES[name], 0));
+        let ids = [0, 1].map(|name| record.engine.place(NAMES[name], 0).unwrap());
         record.pass(PERIOD - 1);
-        (0..3).for_each(|pid| assert_eq!(record.track(0, ids[0], pid), Admitted));
+        (0..3).for_each(|pid| assert_eq!(record.track(0, &ids[0], pid), Admitted));
+        let own_ids = ids.clone();
         let tracks = move |record: &Record| {
             for call in 0..6 {
                 if call == 3 && one_of(2) == 0 {
                     record.pass(1);
                 }
                 let name = one_of(2);
-                let _ = record.track(name, ids[name], one_of(8) as u64);
+                let _ = record.track(name, &own_ids[name], one_of(8) as u64);
             }
         };
-        race(&record, vec![Box::new(tracks), Box::new(tracks), Box::new(tracks)]);
+        race(&record, vec![Box::new(tracks.clone()), Box::new(tracks.clone()), Box::new(tracks)]);
         record.check(WINDOW, PERIOD, false);
         counters_add_up(&record);
-        for (name, id) in ids.into_iter().enumerate() {
+        for (name, id) in ids.iter().enumerate() {
             let admitted = record.answered(|call| call.name == name && call.answer == Admitted);
             // At most three milliseconds of refill.
             let left = tokens(&record, id) - (f64::from(TOKENS) - admitted as f64);
@@ -144,28 +149,21 @@ fn tokens_are_conserved() {
                 "{left} from nowhere after {admitted}: {}",
                 record.story()
             );
-            assert_eq!(record.engine.stats(id, record.now()).unwrap().admitted, admitted);
+            assert_eq!(record.engine.stats(id, record.now()).admitted, admitted);
         }
     });
 }
 
-/// Three names for two slots, time that jumps, sweeps, and callers that keep handles for too long.
+/// Three names for two slots, time that jumps, sweeps, and callers that keep their principals.
 #[test]
 fn slots_change_hands_and_no_call_reaches_another_name() {
     shuffle(60_000, || {
         let record = record(config(2).default_quota(quota(2)));
         let tracks = |record: &Record| {
-            let mut ids = [None; 3];
+            let ids = NAMES.map(|name| record.engine.intern(name, record.now()));
             for _ in 0..6 {
                 let name = one_of(3);
-                let id = *ids[name].get_or_insert_with(|| record.engine.intern(NAMES[name], record.now()));
-                if id == PrincipalId::OVERFLOW {
-                    // This handle must not be kept: its holders share one principal.
-                    ids[name] = None;
-                    let _ = record.track(NAMES.len(), id, one_of(3) as u64);
-                } else if record.track(name, id, one_of(3) as u64) == Stale {
-                    ids[name] = None;
-                }
+                let _ = record.track(name, &ids[name], one_of(3) as u64);
             }
         };
         let time: Racer = Box::new(|record| {
@@ -174,15 +172,17 @@ fn slots_change_hands_and_no_call_reaches_another_name() {
                 record.engine.sweep(now_ms);
             }
         });
-        race(&record, vec![Box::new(tracks), Box::new(tracks), Box::new(tracks), time]);
+        race(
+            &record,
+            vec![Box::new(tracks.clone()), Box::new(tracks.clone()), Box::new(tracks.clone()), time],
+        );
         record.check(WINDOW, PERIOD, false);
         counters_add_up(&record);
         // No slot is lost: once all are swept, both take names again.
         let late = record.pass(3 * WINDOW);
         record.engine.sweep(late);
         assert_eq!(record.engine.totals(late).principals, 0);
-        let ids = [0, 1].map(|name| record.engine.intern(NAMES[name], late));
-        assert!(!ids.contains(&PrincipalId::OVERFLOW) && ids[0] != ids[1]);
+        assert_eq!(NAMES.map(|name| record.engine.place(name, late).is_some()), [true, true, false]);
     });
 }
 
@@ -192,11 +192,12 @@ fn slots_change_hands_and_no_call_reaches_another_name() {
 fn quota_changes_make_and_lose_no_token() {
     shuffle(40_000, || {
         let record = record(config(2).default_quota(quota(6)));
-        let ids = [0, 1].map(|name| record.engine.intern(NAMES[name], 0));
+        let ids = [0, 1].map(|name| record.engine.place(NAMES[name], 0).unwrap());
+        let own_ids = ids.clone();
         let tracks = move |record: &Record| {
             for _ in 0..6 {
                 let name = one_of(2);
-                let _ = record.track(name, ids[name], one_of(10) as u64);
+                let _ = record.track(name, &own_ids[name], one_of(10) as u64);
             }
         };
         // Changes the quota of one name. The last one must be in force.
@@ -213,11 +214,11 @@ fn quota_changes_make_and_lose_no_token() {
             (0..4).for_each(|_| record.engine.set_default_quota(quota(6 + one_of(3) as u32), 0));
             record.engine.set_default_quota(quota(10), 0);
         });
-        race(&record, vec![Box::new(tracks), Box::new(tracks), own, default]);
+        race(&record, vec![Box::new(tracks.clone()), Box::new(tracks.clone()), own, default]);
         record.check(WINDOW, PERIOD, false);
         counters_add_up(&record);
-        for (name, id) in ids.into_iter().enumerate() {
-            let stats = record.engine.stats(id, 0).unwrap();
+        for (name, id) in ids.iter().enumerate() {
+            let stats = record.engine.stats(id, 0);
             assert_eq!(stats.quota_per_hour, quota([9, 10][name]).unwrap().rate_per_hour());
             // A change of quota rounds to a tick.
             assert!(
@@ -239,24 +240,24 @@ fn memory_stays_within_its_limit() {
             let totals = roomy.totals(0);
             totals.memory_bytes - totals.stats.bytes
         };
-        let alice = roomy.intern("alice", 0);
-        let _ = roomy.track(alice, 0, 0);
+        let alice = roomy.place("alice", 0).unwrap();
+        let _ = roomy.track(&alice, 0, 0);
         // Just enough: principals and small sets may have half of it.
-        let limit = 2 * 3 * (roomy.stats(alice, 0).unwrap().bytes + 8);
+        let limit = 2 * 3 * (roomy.stats(&alice, 0).bytes + 8);
         let record = record(config(3).default_quota(quota(50)).max_memory_bytes(limit));
-        let ids = [0, 1, 2].map(|name| record.engine.intern(NAMES[name], 0));
-        assert!(!ids.contains(&PrincipalId::OVERFLOW));
+        let ids = [0, 1, 2].map(|name| record.engine.place(NAMES[name], 0).unwrap());
+        let own_ids = ids.clone();
         let tracks = move |record: &Record| {
             for _ in 0..7 {
                 let name = one_of(3);
                 if one_of(6) == 0 {
                     record.pass(PERIOD);
                 }
-                let _ = record.track(name, ids[name], one_of(6) as u64);
+                let _ = record.track(name, &own_ids[name], one_of(6) as u64);
                 assert!(record.engine.totals(0).memory_bytes <= limit);
             }
         };
-        race(&record, vec![Box::new(tracks), Box::new(tracks), Box::new(tracks)]);
+        race(&record, vec![Box::new(tracks.clone()), Box::new(tracks.clone()), Box::new(tracks)]);
         record.check(WINDOW, PERIOD, true);
         counters_add_up(&record);
         // All memory belongs to a principal: a layer that lost a race is free again.
@@ -270,12 +271,12 @@ fn memory_stays_within_its_limit() {
 }
 
 /// Two principals that have outgrown their small sets, within `max_memory_bytes`.
-fn two_grown(max_memory_bytes: u64) -> (Arc<Engine>, [PrincipalId; 2]) {
+fn two_grown(max_memory_bytes: u64) -> (Arc<Engine>, [Principal; 2]) {
     let config = tollgate_loom_tests::config(2).max_memory_bytes(max_memory_bytes).default_quota(quota(8));
     let engine = Engine::new(config.build().unwrap());
     let ids = ["alice", "bob"].map(|name| {
-        let id = engine.intern(name, 0);
-        (0..3).for_each(|pid| assert_eq!(engine.track(id, pid, 0), Admitted));
+        let id = engine.place(name, 0).unwrap();
+        (0..3).for_each(|pid| assert_eq!(engine.track(&id, pid, 0), Admitted));
         id
     });
     (Arc::new(engine), ids)
@@ -289,15 +290,15 @@ fn two_calls_evict_for_their_layers() {
         let (used, layer, limit) = (0..4).fold((0, 0, 1 << 16), |(_, _, limit), _| {
             let (alone, [alice, _]) = two_grown(limit);
             let used = alone.totals(0).memory_bytes;
-            assert_eq!(alone.track(alice, 9, PERIOD), Admitted);
+            assert_eq!(alone.track(&alice, 9, PERIOD), Admitted);
             let layer = alone.totals(PERIOD).memory_bytes - used;
             (used, layer, used + layer + layer / 4)
         });
         let (engine, [alice, bob]) = two_grown(limit);
-        let racers = [alice, bob].map(|id| {
+        let racers = [alice.clone(), bob.clone()].map(|id| {
             let engine = Arc::clone(&engine);
             thread::spawn(move || {
-                let decision = engine.track(id, 9, PERIOD);
+                let decision = engine.track(&id, 9, PERIOD);
                 assert!(engine.totals(PERIOD).memory_bytes <= limit);
                 decision
             })
@@ -310,11 +311,11 @@ fn two_calls_evict_for_their_layers() {
         assert_eq!(totals.memory_bytes, used + (totals.stats.layers - 2) * layer);
         for id in [alice, bob] {
             // Eight tokens, less three, plus two that come in a quarter of the window, less one.
-            assert!((engine.stats(id, PERIOD).unwrap().tokens - 6.0).abs() < 1e-6);
-            let stats = engine.stats(id, PERIOD).unwrap();
+            assert!((engine.stats(&id, PERIOD).tokens - 6.0).abs() < 1e-6);
+            let stats = engine.stats(&id, PERIOD);
             assert_eq!(stats.admitted, 4);
             // The ID is in the newest layer, full or not, unless that was evicted too.
-            assert!(engine.contains(id, 9, PERIOD) || stats.layers == 0);
+            assert!(engine.contains(&id, 9, PERIOD) || stats.layers == 0);
         }
     });
 }
@@ -325,15 +326,16 @@ fn two_calls_evict_for_their_layers() {
 fn a_snapshot_among_calls_is_whole() {
     shuffle(40_000, || {
         let record = record(config(2).default_quota(quota(20)));
-        let ids = [0, 1].map(|name| record.engine.intern(NAMES[name], 0));
-        (0..2).for_each(|pid| assert_eq!(record.track(0, ids[0], pid), Admitted));
+        let ids = [0, 1].map(|name| record.engine.place(NAMES[name], 0).unwrap());
+        (0..2).for_each(|pid| assert_eq!(record.track(0, &ids[0], pid), Admitted));
+        let own_ids = ids.clone();
         let tracks = move |record: &Record| {
             for _ in 0..6 {
                 let name = one_of(2);
                 if one_of(6) == 0 {
                     record.pass(PERIOD / 2);
                 }
-                let _ = record.track(name, ids[name], one_of(5) as u64);
+                let _ = record.track(name, &own_ids[name], one_of(5) as u64);
             }
         };
         let taken = Arc::new(std::sync::Mutex::new(None));
@@ -344,13 +346,13 @@ fn a_snapshot_among_calls_is_whole() {
             let bytes = record.engine.snapshot(now_ms);
             *keep.lock().unwrap() = Some((begin, bytes, record.tick(), record.now()));
         });
-        race(&record, vec![Box::new(tracks), Box::new(tracks), snapshots]);
+        race(&record, vec![Box::new(tracks.clone()), Box::new(tracks.clone()), snapshots]);
         let (begin, bytes, end, end_ms) = taken.lock().unwrap().take().unwrap();
         let (restored, kept) =
             Engine::restore(config(2).default_quota(quota(20)).build().unwrap(), &bytes, end_ms).unwrap();
         assert_eq!((kept.principals, kept.principals_left_out, kept.layers_left_out), (2, 0, 0));
         for (name, of_name) in NAMES.iter().enumerate().take(2) {
-            let id = restored.intern(of_name, end_ms);
+            let id = &restored.intern(of_name, end_ms);
             for pid in 0..5 {
                 let calls: Vec<_> =
                     record.calls().into_iter().filter(|c| (c.name, c.pid) == (name, pid)).collect();
@@ -363,7 +365,7 @@ fn a_snapshot_among_calls_is_whole() {
             }
             let at_least = record.answered(|c| c.name == name && c.answer == Admitted && c.end < begin);
             let at_most = record.answered(|c| c.name == name && c.answer == Admitted && c.begin < end);
-            let admitted = restored.stats(id, end_ms).unwrap().admitted;
+            let admitted = restored.stats(id, end_ms).admitted;
             assert!((at_least..=at_most).contains(&admitted), "{at_least} <= {admitted} <= {at_most}");
         }
         record.check(WINDOW, PERIOD, false);

@@ -5,14 +5,13 @@
 
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::Mutex;
-use tollgate::{Decision, Engine, PrincipalId};
+use tollgate::{Decision, Engine, Principal};
 
 /// One call of `track`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Call {
     /// The index of the name in the scenario.
     pub(crate) name: usize,
-    pub(crate) id: PrincipalId,
     pub(crate) pid: u64,
     pub(crate) answer: Decision,
     /// The place of its beginning among all beginnings and ends.
@@ -65,11 +64,11 @@ impl Record {
     }
 
     /// Calls the engine and records the call.
-    pub(crate) fn track(&self, name: usize, id: PrincipalId, pid: u64) -> Decision {
+    pub(crate) fn track(&self, name: usize, id: &Principal, pid: u64) -> Decision {
         let (begin, begin_ms) = (self.tick(), self.now());
         let answer = self.engine.track(id, pid, begin_ms);
         let (end, end_ms) = (self.tick(), self.now());
-        self.calls.lock().unwrap().push(Call { name, id, pid, answer, begin, end, begin_ms, end_ms });
+        self.calls.lock().unwrap().push(Call { name, pid, answer, begin, end, begin_ms, end_ms });
         answer
     }
 
@@ -107,10 +106,8 @@ impl Record {
             }
             if call.remembers() {
                 for later in others().filter(|o| call.end < o.begin && o.end_ms <= call.begin_ms + kept_ms) {
-                    // A known ID must stay known, unless its handle was another one and is stale.
-                    let other_handle = later.answer == Decision::Stale && later.id != call.id;
                     assert!(
-                        later.answer == Decision::Known || other_handle,
+                        later.answer == Decision::Known,
                         "forgotten: {call:?}, then {later:?} in{}",
                         self.story()
                     );

@@ -14,7 +14,7 @@ use order::Event;
 use scenario::{Call, Scenario, Store};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
-use tollgate::{Decision, Engine, PrincipalId, Touch};
+use tollgate::{Decision, Engine, Principal, Touch};
 use tollgate_loom_tests::{config, quota, shuffle_in_runs, PERIOD};
 
 const NAME: &str = "alice";
@@ -25,7 +25,7 @@ const OTHER_KEY: u64 = u64::MAX;
 /// Its atomics are those of std, so that shuttle does not switch threads at them.
 struct Host {
     engine: Engine,
-    id: PrincipalId,
+    id: Principal,
     now_ms: AtomicU64,
     moments: AtomicU64,
 }
@@ -35,7 +35,6 @@ fn answer_of(decision: Decision) -> Answer {
         Decision::Admitted => Answer::Admitted,
         Decision::Known => Answer::Known,
         Decision::Throttled { .. } => Answer::Throttled,
-        Decision::Stale => panic!("the principal was never idle"),
     }
 }
 
@@ -47,7 +46,7 @@ impl Host {
             .default_key_limit(scenario.limit)
             .default_quota(scenario.quota.and_then(quota));
         let engine = Engine::new(config.build().unwrap());
-        let id = engine.intern(NAME, 0);
+        let id = engine.place(NAME, 0).unwrap();
         Self { engine, id, now_ms: AtomicU64::new(0), moments: AtomicU64::new(0) }
     }
 
@@ -67,14 +66,14 @@ impl Host {
         let tracked = |key, decision| (Step::Track(key), answer_of(decision));
         match call {
             Call::Plain(step) => vec![(step, self.step(step, now_ms))],
-            Call::TrackFrom(key) => vec![tracked(key, engine.track_from(self.id, SOURCE, key, now_ms))],
+            Call::TrackFrom(key) => vec![tracked(key, engine.track_from(&self.id, SOURCE, key, now_ms))],
             Call::TrackMany(keys) => {
-                let mut decisions = vec![Decision::Stale; keys.len()];
-                engine.track_many(self.id, &keys, now_ms, &mut decisions);
+                let mut decisions = vec![Decision::Known; keys.len()];
+                engine.track_many(&self.id, &keys, now_ms, &mut decisions);
                 keys.into_iter().zip(decisions).map(|(key, decision)| tracked(key, decision)).collect()
             }
             Call::TrackPinned(keys) => {
-                let mut pinned = engine.pin(self.id, now_ms);
+                let mut pinned = engine.pin(&self.id, now_ms);
                 keys.into_iter().map(|key| tracked(key, pinned.track(key))).collect()
             }
             Call::SetSameQuota => {
@@ -90,7 +89,7 @@ impl Host {
 
     fn step(&self, step: Step, now_ms: u64) -> Answer {
         let engine = &self.engine;
-        let id = self.id;
+        let id = &self.id;
         match step {
             Step::Track(key) => answer_of(engine.track(id, key, now_ms)),
             Step::Touch(key) => Answer::Is(engine.touch(id, key, now_ms) == Touch::Known),
@@ -98,9 +97,9 @@ impl Host {
             Step::Forget(key) => Answer::Is(engine.forget(id, key, now_ms)),
             Step::Contains(key) => Answer::Is(engine.contains(id, key, now_ms)),
             Step::IsRefused(key) => Answer::Is(engine.refusal(id, None, key, now_ms).is_some()),
-            Step::MustWait => Answer::Is(engine.wait_ms(id, 0, now_ms).unwrap() > 0),
-            Step::LiveKeys => Answer::Count(engine.stats(id, now_ms).unwrap().live_pids),
-            Step::AdmittedKeys => Answer::Count(engine.stats(id, now_ms).unwrap().admitted),
+            Step::MustWait => Answer::Is(engine.wait_ms(id, 0, now_ms) > 0),
+            Step::LiveKeys => Answer::Count(engine.stats(id, now_ms).live_pids),
+            Step::AdmittedKeys => Answer::Count(engine.stats(id, now_ms).admitted),
             Step::SetLimit(limit) => {
                 engine.set_key_limit(NAME, limit, now_ms).unwrap();
                 Answer::Done

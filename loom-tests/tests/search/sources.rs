@@ -7,7 +7,7 @@ use crate::scenario::{below, one_of};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
-use tollgate::{Decision, Engine, PrincipalId};
+use tollgate::{Decision, Engine, Principal};
 use tollgate_loom_tests::{config, quota, shuffle_in_runs};
 
 /// The number of sources that a model checker's engine tells apart.
@@ -27,7 +27,7 @@ struct Event {
 /// Its atomic is that of std, so that shuttle does not switch threads at it.
 struct Host {
     engine: Engine,
-    id: PrincipalId,
+    id: Principal,
     moments: AtomicU64,
 }
 
@@ -39,10 +39,10 @@ impl Host {
         let mut events = Vec::new();
         for (source, keys) in calls {
             let began = self.moments.fetch_add(1, Relaxed);
-            let mut decisions = vec![Decision::Stale; keys.len()];
+            let mut decisions = vec![Decision::Known; keys.len()];
             match keys[..] {
-                [key] => decisions[0] = self.engine.track_from(self.id, source, key, 0),
-                _ => self.engine.track_many_from(self.id, source, &keys, 0, &mut decisions),
+                [key] => decisions[0] = self.engine.track_from(&self.id, source, key, 0),
+                _ => self.engine.track_many_from(&self.id, source, &keys, 0, &mut decisions),
             }
             let ended = self.moments.fetch_add(1, Relaxed);
             let event = |(key, decision)| Event { source, key, decision, began, ended };
@@ -79,7 +79,7 @@ fn search() {
     let sources = one_of(&[1, 2, 3, COUNTERS + 2]);
     let engine =
         Engine::new(config(1).default_quota(quota(tokens)).default_key_limit(key_limit).build().unwrap());
-    let host = Arc::new(Host { id: engine.intern("alice", 0), engine, moments: AtomicU64::new(0) });
+    let host = Arc::new(Host { id: engine.place("alice", 0).unwrap(), engine, moments: AtomicU64::new(0) });
     let mut events = host.run(draw_calls(below(6), sources));
     let spawn = |_| {
         let host = Arc::clone(&host);
@@ -95,11 +95,11 @@ fn search() {
         *admitted.entry(event.source).or_default() += u32::from(event.decision == Decision::Admitted);
     }
     let total: u32 = admitted.values().sum();
-    let stats = host.engine.stats(host.id, 0).unwrap();
+    let stats = host.engine.stats(&host.id, 0);
     assert!(total <= 2 * tokens && u64::from(total) <= key_limit.unwrap_or(u64::MAX), "{events:#?}");
     assert_eq!((stats.admitted, stats.tokens), (total.into(), tokens.saturating_sub(total).into()));
 
-    let counts = host.engine.sources(host.id, 0).unwrap();
+    let counts = host.engine.sources(&host.id, 0);
     for (&source, &keys) in &admitted {
         let listed = counts.iter().filter(|count| count.source == source);
         let counted = listed.map(|count| count.new_ids).sum::<f64>().round() as u32;

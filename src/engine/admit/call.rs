@@ -19,6 +19,7 @@ pub(crate) enum Outcome {
     Admitted,
     /// The key is new and was refused, with the reason and the time to wait.
     Refused(Refusal, Refused),
+    /// The handle is stale, and nothing was decided. No public call returns this.
     Stale,
     /// The key is new, and was neither admitted nor refused. Only [`Operation::Touch`] has this
     /// outcome.
@@ -30,9 +31,8 @@ impl Outcome {
     pub(crate) fn touch(self) -> Touch {
         match self {
             Self::Known => Touch::Known,
-            Self::New => Touch::New,
-            Self::Stale => Touch::Stale,
-            Self::Admitted | Self::Refused(..) => unreachable!("a touch charges nothing"),
+            Self::New | Self::Refused(..) => Touch::New,
+            Self::Admitted | Self::Stale => unreachable!("a touch charges nothing, and finds its principal"),
         }
     }
 }

@@ -13,12 +13,10 @@
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`admit`](crate::engine::admit).
 
-use super::call::{set_bits, Call, Counts};
+use super::call::{set_bits, Call, Counts, Outcome};
 use crate::decision::Decision;
-use crate::engine::principal::{
-    Attempt, Operation, Plan, Principal, PrincipalId, Published, State, View, Write,
-};
-use crate::engine::Engine;
+use crate::engine::principal::{Attempt, Operation, Plan, PrincipalValue, Published, State, View, Write};
+use crate::engine::{Engine, Principal};
 use crate::ring::{HashedKey, GROUP};
 
 /// How many keys ahead a call prefetches. The number is small, because a processor can have only a
@@ -42,12 +40,12 @@ impl Engine {
     /// let engine = Engine::new(Config::builder().build()?);
     /// let alice = engine.intern("alice", 0);
     /// let mut decisions = [Known; 3];
-    /// engine.track_many(alice, &[7, 8, 7], 0, &mut decisions);
+    /// engine.track_many(&alice, &[7, 8, 7], 0, &mut decisions);
     /// assert_eq!(decisions, [Admitted, Admitted, Known]);
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
-    pub fn track_many(&self, id: PrincipalId, keys: &[u64], now_ms: u64, decisions: &mut [Decision]) {
-        self.decide_many(id, None, keys, now_ms, decisions);
+    pub fn track_many(&self, principal: &Principal, keys: &[u64], now_ms: u64, decisions: &mut [Decision]) {
+        self.decide_many(principal, None, keys, now_ms, decisions);
     }
 
     /// Decides about many keys that all come from one source, and writes a decision for each.
@@ -61,43 +59,68 @@ impl Engine {
     /// Panics if `keys` and `decisions` differ in length.
     pub fn track_many_from(
         &self,
-        id: PrincipalId,
+        principal: &Principal,
         source: u64,
         keys: &[u64],
         now_ms: u64,
         decisions: &mut [Decision],
     ) {
-        self.decide_many(id, Some(source), keys, now_ms, decisions);
+        self.decide_many(principal, Some(source), keys, now_ms, decisions);
     }
 
     fn decide_many(
         &self,
-        id: PrincipalId,
+        principal: &Principal,
         source: Option<u64>,
         keys: &[u64],
         now_ms: u64,
         decisions: &mut [Decision],
     ) {
         assert_eq!(keys.len(), decisions.len(), "each key needs a place for its decision");
-        let Some(call) = self.begin(id, Operation::Charge { source }, now_ms) else {
-            decisions.fill(Decision::Stale);
-            return;
-        };
+        let operation = Operation::Charge { source };
+        let begun = self.begin(principal.id(), operation, now_ms);
+        let mut decided = begun.map_or(0, |call| self.decide_groups(call, keys, decisions));
+        while decided < keys.len() {
+            match self.begin_by_name(principal, operation, now_ms) {
+                Ok(call) => decided += self.decide_groups(call, &keys[decided..], &mut decisions[decided..]),
+                Err(refused) => {
+                    for (&key, decision) in keys.iter().zip(decisions).skip(decided) {
+                        *decision = self.decision(refused, self.hashed(key).hash.spread());
+                    }
+                    return;
+                }
+            }
+        }
+    }
+
+    /// Decides about the keys group by group, until the call's handle turns out to be stale.
+    /// Returns the number of decided keys.
+    fn decide_groups(&self, call: Call<'_>, keys: &[u64], decisions: &mut [Decision]) -> usize {
         let mut has_recorded = false;
+        let mut decided = 0;
         for (keys, decisions) in keys.chunks(GROUP).zip(decisions.chunks_mut(GROUP)) {
             let known = self.count_recent(&call, keys);
             decisions[..known].fill(Decision::Known);
             call.count_known(known);
+            decided += known;
             if known < keys.len() {
-                self.decide_rest(call, &keys[known..], &mut decisions[known..], &mut has_recorded);
+                let others =
+                    self.decide_rest(call, &keys[known..], &mut decisions[known..], &mut has_recorded);
+                decided += others;
+                if known + others < keys.len() {
+                    return decided;
+                }
             }
         }
         // A swap leaves a list of its keys in the principal. The memory limit does not count that
         // list, so drop it before the call returns. A call with only recent keys makes no list, and
         // must stay wait-free.
         if has_recorded {
-            self.retry(id, 0, |view| (!view.has_pending_keys() || view.replace(view.copy())).then_some(()));
+            self.retry(call.id, 0, |view| {
+                (!view.has_pending_keys() || view.replace(view.copy())).then_some(())
+            });
         }
+        decided
     }
 
     /// Returns how many keys at the start of `keys` are recent. The result may be too low, but
@@ -118,11 +141,19 @@ impl Engine {
         }
     }
 
-    /// Decides about the keys of a group that the fast path has not answered. Sets `has_recorded`
-    /// if the principal may now have a list of pending keys. The caller must then remove that list,
-    /// because the memory limit does not count it.
+    /// Decides about the keys of a group that the fast path has not answered, until the call's
+    /// handle turns out to be stale. Returns the number of decided keys.
+    ///
+    /// Sets `has_recorded` if the principal may now have a list of pending keys. The caller must
+    /// then remove that list, because the memory limit does not count it.
     #[inline(never)]
-    fn decide_rest(&self, call: Call<'_>, keys: &[u64], decisions: &mut [Decision], has_recorded: &mut bool) {
+    fn decide_rest(
+        &self,
+        call: Call<'_>,
+        keys: &[u64],
+        decisions: &mut [Decision],
+        has_recorded: &mut bool,
+    ) -> usize {
         let hashed = &mut [HashedKey::default(); GROUP][..keys.len()];
         for (hashed, &key) in hashed.iter_mut().zip(keys) {
             *hashed = self.hashed(key);
@@ -132,19 +163,23 @@ impl Engine {
             let loaded = call.slot.load();
             let view = self.view_of(&call.slot, &loaded, call.id, call.window);
             let Some((view, principal)) = view.zip(loaded.as_deref()) else {
-                return decisions[decided..].fill(Decision::Stale);
+                break;
             };
             hashed[decided..].iter().take(PREFETCHED_KEYS).for_each(|&key| principal.prefetch(key));
             let rest = &mut decisions[decided..];
             match self.decide_together(&call, &view, principal, &hashed[decided..], rest, has_recorded) {
                 0 => {
                     let key = hashed[decided];
-                    decisions[decided] = self.decision(self.decide(call, loaded, key), key.hash.spread());
+                    match self.decide(call, loaded, key) {
+                        Outcome::Stale => break,
+                        outcome => decisions[decided] = self.decision(outcome, key.hash.spread()),
+                    }
                     decided += 1;
                 }
                 count => decided += count,
             }
         }
+        decided
     }
 
     /// Decides about as many of the first keys as one swap can cover, and returns their number. If
@@ -170,7 +205,7 @@ impl Engine {
             return 0;
         }
         call.slot.note_call(view.window.now_ms);
-        let mut next: Option<Principal> = None;
+        let mut next: Option<PrincipalValue> = None;
         let mut counts = Counts::default();
         let mut decided = 0;
         for (&key, decision) in keys.iter().zip(decisions) {

@@ -8,8 +8,8 @@
 use super::Call;
 use crate::decision::Decision;
 use crate::engine::keys::table::ProbeDepth;
-use crate::engine::principal::{Loaded, Operation, PrincipalId};
-use crate::engine::Engine;
+use crate::engine::principal::{Loaded, Operation};
+use crate::engine::{Engine, Principal};
 use crate::sync::Ordering::Relaxed;
 
 /// A principal that is looked up once, and then decides about the keys of one request.
@@ -28,11 +28,11 @@ use crate::sync::Ordering::Relaxed;
 #[must_use]
 pub struct Pinned<'a> {
     engine: &'a Engine,
-    /// The arguments that all keys share. `None` if the `PrincipalId` is out of range for this
-    /// engine.
-    call: Option<Call<'a>>,
-    /// The value that is kept loaded, or `None` if the engine has dropped the principal.
-    loaded: Option<Loaded>,
+    principal: &'a Principal,
+    /// The host's time that was passed to `pin`.
+    now_ms: u64,
+    /// The value that is kept loaded, and its slot. `None` if the principal's handle is stale.
+    held: Option<(Call<'a>, Loaded)>,
     /// The number of Known answers that are not in the engine's statistics yet.
     known: usize,
 }
@@ -47,27 +47,21 @@ impl Engine {
     /// use tollgate::{Config, Decision, Engine};
     ///
     /// let engine = Engine::new(Config::builder().build()?);
-    /// let mut alice = engine.pin(engine.intern("alice", 0), 0);
-    /// assert_eq!(alice.track(7), Decision::Admitted);
-    /// assert_eq!(alice.track(7), Decision::Known);
+    /// let alice = engine.intern("alice", 0);
+    /// let mut pinned = engine.pin(&alice, 0);
+    /// assert_eq!(pinned.track(7), Decision::Admitted);
+    /// assert_eq!(pinned.track(7), Decision::Known);
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
     #[inline]
-    pub fn pin(&self, id: PrincipalId, now_ms: u64) -> Pinned<'_> {
-        let call = self.begin(id, Operation::Charge { source: None }, now_ms);
-        let loaded = call.as_ref().and_then(load_unless_stale);
-        Pinned { engine: self, call, loaded, known: 0 }
+    pub fn pin<'a>(&'a self, principal: &'a Principal, now_ms: u64) -> Pinned<'a> {
+        let mut pinned = Pinned { engine: self, principal, now_ms, held: None, known: 0 };
+        pinned.hold();
+        pinned
     }
 }
 
-#[inline]
-fn load_unless_stale(call: &Call<'_>) -> Option<Loaded> {
-    let loaded = call.slot.load();
-    call.enter(&loaded)?;
-    Some(loaded)
-}
-
-impl<'a> Pinned<'a> {
+impl Pinned<'_> {
     /// Recognises, admits or refuses one key, like [`Engine::track`].
     #[inline]
     pub fn track(&mut self, key: u64) -> Decision {
@@ -82,45 +76,59 @@ impl<'a> Pinned<'a> {
 
     #[inline(always)]
     fn charge(&mut self, source: Option<u64>, key: u64) -> Decision {
-        let Some(call) = &mut self.call else { return Decision::Stale };
-        let Some(principal) = self.loaded.as_deref().and_then(Option::as_deref) else {
-            return Decision::Stale;
-        };
-        // Use the engine's latest time. A sweep drops a principal only a window after its last
-        // call, so at that time no key of a dropped principal is recent.
-        call.window.now_ms = self.engine.time.latest_ms();
-        if principal.is_recent(self.engine.hashed(key), ProbeDepth::TwoBuckets, call.window) {
-            self.known += 1;
-            return Decision::Known;
+        if let Some((call, published)) =
+            self.held.as_ref().and_then(|(call, loaded)| Some((call, loaded.as_deref()?)))
+        {
+            // Use the engine's latest time. A sweep drops a principal only a window after its last
+            // call, so at that time no key of a dropped principal is recent.
+            let window = call.window.at(self.engine.time.latest_ms());
+            if published.is_recent(self.engine.hashed(key), ProbeDepth::TwoBuckets, window) {
+                self.known += 1;
+                return Decision::Known;
+            }
         }
-        let call = Call { operation: Operation::Charge { source }, ..*call };
-        self.decide_on_newest_value(call, key)
+        self.decide_on_newest_value(source, key)
     }
 
     /// Decides about a key with the principal's newest value, because the pinned value may be out
     /// of date. Afterwards the newest value is pinned.
     #[inline(never)]
-    fn decide_on_newest_value(&mut self, mut call: Call<'a>, key: u64) -> Decision {
-        // Unpin first, or the call could wait for memory that this handle holds.
-        self.loaded = None;
-        let key = self.engine.hashed(key);
-        let outcome = self.engine.decide(call, call.slot.load(), key);
-        call.window.now_ms = self.engine.time.latest_ms();
-        self.loaded = load_unless_stale(&call);
-        self.call = Some(call);
-        self.engine.decision(outcome, key.hash.spread())
+    fn decide_on_newest_value(&mut self, source: Option<u64>, key: u64) -> Decision {
+        // Let go first, or the call could wait for memory that this value holds.
+        self.let_go();
+        let engine = self.engine;
+        let answer = |outcome, spread| engine.decision(outcome, spread);
+        let decision =
+            engine.decide_one(self.principal, key, Operation::Charge { source }, self.now_ms, answer);
+        self.hold();
+        decision
+    }
+
+    /// Loads the principal's newest value, unless its handle is stale.
+    #[inline]
+    fn hold(&mut self) {
+        let call = self.engine.begin(self.principal.id(), Operation::Charge { source: None }, self.now_ms);
+        self.held =
+            call.map(|call| (call, call.slot.load())).filter(|(call, loaded)| call.enter(loaded).is_some());
+    }
+
+    /// Drops the loaded value, and adds its Known answers to the statistics.
+    #[inline]
+    fn let_go(&mut self) {
+        let known = std::mem::take(&mut self.known);
+        let Some((call, _)) = self.held.take().filter(|_| known > 0) else { return };
+        if call.slot.handle() == Some(call.id) {
+            call.count_known(known);
+        } else {
+            // The slot may belong to another principal by now.
+            self.engine.known_of_dropped.fetch_add(known as u64, Relaxed);
+        }
     }
 }
 
 impl Drop for Pinned<'_> {
     #[inline]
     fn drop(&mut self) {
-        let Some(call) = &self.call else { return };
-        if self.engine.is_live(call.id) {
-            call.count_known(self.known);
-        } else {
-            // The slot may belong to another principal by now.
-            self.engine.known_of_dropped.fetch_add(self.known as u64, Relaxed);
-        }
+        self.let_go();
     }
 }

@@ -16,8 +16,8 @@ mod reserved;
 
 pub(super) use reserved::ReservedForLimits;
 
-use super::principal::{Principal, PrincipalId, NO_KEY_LIMIT};
-use super::Engine;
+use super::principal::{PrincipalId, PrincipalValue, NO_KEY_LIMIT};
+use super::{Engine, Principal};
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::ring::Window;
 use crate::sync::Ordering::{AcqRel, Acquire, Relaxed};
@@ -43,7 +43,13 @@ pub(super) struct EffectiveLimits {
     pub(super) quota: Option<Quota>,
     pub(super) key_limit: u64,
     is_own_quota: bool,
-    pub(super) is_own_key_limit: bool,
+    is_own_key_limit: bool,
+}
+
+impl EffectiveLimits {
+    pub(super) fn is_own(self) -> bool {
+        self.is_own_quota || self.is_own_key_limit
+    }
 }
 
 #[derive(Clone)]
@@ -143,6 +149,7 @@ impl Engine {
     /// is no memory for one more. While several threads race to set the first limit of the same
     /// name, that name may count once for each thread.
     pub fn set_quota(&self, name: &str, quota: Option<Quota>, now_ms: u64) -> Result<(), ConfigError> {
+        self.check_host_time(now_ms)?;
         self.change_own_limits(name, now_ms, |own| OwnLimits { quota: Some(quota), ..own })
     }
 
@@ -152,7 +159,7 @@ impl Engine {
         debug_assert!(cleared.is_ok(), "removing a limit reserves nothing");
     }
 
-    /// Sets the quota of the overflow principal, and of all names that have none of their own.
+    /// Sets the quota of all names that have none of their own.
     /// `None` means no limit.
     ///
     /// This visits every principal. When it returns, the quota applies to all of them.
@@ -192,13 +199,14 @@ impl Engine {
     /// let engine = Engine::new(Config::builder().window_ms(60_000).build()?);
     /// engine.set_key_limit("alice", Some(1), 0)?;
     /// let alice = engine.intern("alice", 0);
-    /// assert_eq!(engine.track(alice, 7, 0), Decision::Admitted);
-    /// assert!(matches!(engine.track(alice, 8, 0), Decision::Throttled { .. }));
-    /// assert_eq!(engine.wait_ms(alice, 0, 0), Some(60_000));
-    /// assert_eq!(engine.track(alice, 8, 60_000), Decision::Admitted);
+    /// assert_eq!(engine.track(&alice, 7, 0), Decision::Admitted);
+    /// assert!(matches!(engine.track(&alice, 8, 0), Decision::Throttled { .. }));
+    /// assert_eq!(engine.wait_ms(&alice, 0, 0), 60_000);
+    /// assert_eq!(engine.track(&alice, 8, 60_000), Decision::Admitted);
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
     pub fn set_key_limit(&self, name: &str, limit: Option<u64>, now_ms: u64) -> Result<(), ConfigError> {
+        self.check_host_time(now_ms)?;
         let key_limit = Some(limit.unwrap_or(NO_KEY_LIMIT));
         self.change_own_limits(name, now_ms, |own| OwnLimits { key_limit, ..own })
     }
@@ -209,7 +217,7 @@ impl Engine {
         debug_assert!(cleared.is_ok(), "removing a limit reserves nothing");
     }
 
-    /// Sets the key limit of the overflow principal, and of all names that have none of their own.
+    /// Sets the key limit of all names that have none of their own.
     /// `None` means no limit.
     ///
     /// This visits every principal. When it returns, the limit applies to all of them.
@@ -219,11 +227,10 @@ impl Engine {
         self.apply_defaults();
     }
 
-    /// Returns the key limit that applies to a principal. Returns `None` if there is no limit, or
-    /// the engine has dropped the principal.
+    /// Returns the key limit that applies to a principal, or `None` if it has no limit.
     #[must_use]
-    pub fn key_limit(&self, id: PrincipalId) -> Option<u64> {
-        self.view(id, |view| view.key_limit())?
+    pub fn key_limit(&self, principal: &Principal) -> Option<u64> {
+        self.read(principal, 0, |state| state.key_limit())
     }
 
     /// Replaces a name's own limits by the result of `change`, and applies them to its principal,
@@ -312,7 +319,7 @@ impl Engine {
         // if its limits are unchanged: a racing thread may have read older limits, and its
         // compare-and-swap must fail.
         self.change(id, |next, window| {
-            let limits = if next.has_name() { self.limits.of(&next.name) } else { self.limits.defaults() };
+            let limits = self.limits.of(&next.name);
             next.quota_state.end_wait(self.registry.slot(id)?.last_call_ms.load(Relaxed));
             self.set_limits(next, limits, window);
             Some(())
@@ -320,7 +327,7 @@ impl Engine {
     }
 
     /// Applies `limits` to the principal `next`, which no other thread can see yet.
-    pub(super) fn set_limits(&self, next: &mut Principal, limits: EffectiveLimits, window: Window) {
+    pub(super) fn set_limits(&self, next: &mut PrincipalValue, limits: EffectiveLimits, window: Window) {
         next.key_limit = limits.key_limit;
         if let Some(table) = next.keys.table_mut() {
             table.grow_to_prepaid(limits.key_limit, &self.budget, window);

@@ -7,8 +7,8 @@
 
 use crate::decision::Decision;
 use crate::engine::keys::EXACT_SET_CAPACITY;
-use crate::engine::principal::{PrincipalId, View};
-use crate::engine::Engine;
+use crate::engine::principal::View;
+use crate::engine::{Engine, Principal};
 use crate::ring::Layer;
 
 impl Engine {
@@ -17,18 +17,19 @@ impl Engine {
     #[cfg_attr(any(not(feature = "jni"), tollgate_loom), allow(dead_code, reason = "only Java calls it"))]
     pub(crate) fn track_expecting(
         &self,
-        id: PrincipalId,
+        principal: &Principal,
         key: u64,
         keys_per_window: u64,
         now_ms: u64,
     ) -> Decision {
-        let decision = self.track(id, key, now_ms);
+        let decision = self.track(principal, key, now_ms);
         if decision != Decision::Admitted {
             return decision;
         }
         // Once the exact set is full, add a layer for one period's share of the expected keys, if
         // that memory is free. Later layers are sized by the keys that have really come.
         let window = self.window(self.time.at(now_ms));
+        let id = principal.id();
         let first_layer = |view: &View<'_>| {
             if view.key_limit().is_some()
                 || view.layers().first().is_some_and(|newest| window.is_live(newest.start_ms))

@@ -18,11 +18,13 @@ mod expected;
 mod pages;
 mod shortage;
 mod sweep;
+mod sweeper;
 
 pub(crate) use shortage::Shortage;
+pub(crate) use sweeper::Sweeper;
 
 use super::keys::Overfill;
-use super::principal::{Attempt, CountedSources, Principal, PrincipalId, SharedSources, State};
+use super::principal::{Attempt, CountedSources, PrincipalId, PrincipalValue, SharedSources, State};
 use super::registry::Slot;
 use super::Engine;
 use crate::memory::{NameMemory, Reservation};
@@ -91,7 +93,7 @@ impl Engine {
     }
 
     fn try_to_add_layer(&self, id: PrincipalId, window: Window) -> AddLayerResult {
-        let next_layer = |principal: Principal| {
+        let next_layer = |principal: PrincipalValue| {
             let per_hour = principal.quota_state.quota().map(|quota| quota.rate_per_hour());
             self.growth.next_layer(&principal.keys, per_hour, self.budget.used(), window)
         };
@@ -102,7 +104,7 @@ impl Engine {
         // layer is worth a long wait.
         let wait_policy = if shape.growth == 0 { WaitPolicy::Long } else { WaitPolicy::Short };
         // Another thread may add the layer while this one waits for memory.
-        let is_missing = |principal: Principal| principal.keys.ring.free_capacity(window) == 0;
+        let is_missing = |principal: PrincipalValue| principal.keys.ring.free_capacity(window) == 0;
         let is_needed = || self.copy_of(id).is_some_and(is_missing);
         let Some(memory) = self.reserve_while(Layer::bytes_for(shape), wait_policy, &is_needed) else {
             return if is_needed() { AddLayerResult::NoMemory } else { AddLayerResult::NotNeeded };
@@ -232,9 +234,9 @@ impl Engine {
             return eviction;
         }
         let mut by_size = BinaryHeap::new();
-        let victim_of = |id: PrincipalId| Some((self.view(id, |view| victim(view))??, id.raw()));
+        let victim_of = |id: PrincipalId| Some((self.view(id, |view| victim(view))??, id.0));
         for id in self.registry.handles() {
-            if self.key_limit(id).is_some() {
+            if self.view(id, |view| view.key_limit()).flatten().is_some() {
                 eviction = Eviction::SkippedKeyLimited;
             }
             // Drop expired tables here too, because the host might never call `sweep`.

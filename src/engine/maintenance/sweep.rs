@@ -97,7 +97,7 @@ impl Engine {
     /// layers that it had, or `None` if it was not dropped.
     #[cold]
     pub(crate) fn drop_if_idle(&self, id: PrincipalId) -> Option<u32> {
-        let slot = self.registry.slot(id).filter(|slot| id != PrincipalId::OVERFLOW && slot.is_listed(id))?;
+        let slot = self.registry.slot(id).filter(|slot| slot.is_listed(id))?;
         // The order matters. The view reads the principal's descriptor (principal/view.rs), and
         // only then does `is_idle` read `last_call_ms`. A call writes the two in the opposite
         // order. So if a key was admitted meanwhile, either `is_idle` sees that call's time, or the

@@ -1,7 +1,7 @@
 //! One principal, such as a Kafka user: the keys that it remembers, its limits, and its counts of
 //! new keys.
 //!
-//! To change a [`Principal`], a thread publishes a changed copy, or one atomic word that describes
+//! To change a [`PrincipalValue`], a thread publishes a changed copy, or one atomic word that describes
 //! the change (view.rs). Counters that are only reported are in [`Shared`], which all values of a
 //! principal share. Known answers are counted by the slot, for all principals that it has ever
 //! held.
@@ -28,11 +28,11 @@ pub(crate) use state::State;
 pub(crate) use view::{Loaded, Published, View};
 
 use super::keys::{table, Keys, EXACT_SET_CAPACITY};
-use crate::config::Config;
+use crate::config::{Config, MAX_PRINCIPALS};
 use crate::quota::sources::{Decay, Sources};
 use crate::quota::{state::QuotaState, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::ring::Window;
-use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
+use crate::sync::{next_serial, Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
 use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
 
 /// The bytes reserved for a principal, not counting its name and keys. This number must not grow,
@@ -47,38 +47,33 @@ const PREPAID_KEYS_BYTES: u64 = 976;
 const _: () =
     assert!((size_of::<Published>() + size_of::<Shared>()) as u64 + 3 * ARC_BYTES <= PRINCIPAL_BYTES);
 
-/// The handle of a principal: a number that a caller can keep, and pass in place of the name.
+/// The handle of a principal: the number of its slot, below a serial number of 43 bits.
 ///
-/// `Engine::sweep` can drop a principal that has had no call for a window. Its handle is then
-/// *stale*, and calls with it answer [`Decision::Stale`](crate::Decision::Stale).
-///
-/// A stale handle can become valid again for another principal, but only after a very long time.
-/// The number consists of the principal's slot and a *generation*, which grows each time that the
-/// slot is reused. A principal holds its slot for at least a window. So a handle repeats only after
-/// 2^17 windows at the default `max_principals` of 10,000, and after 2^11 windows at 1,000,000.
-/// (The other bits number the slots, of which there can be twice `max_principals`.)
-///
-/// Races shorten that time: if several threads create the same principal at once, each uses up a
-/// generation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub struct PrincipalId(pub(crate) u32);
+/// All engines of a process draw their serial numbers from one counter. So a handle never stands
+/// for another principal, not in its own engine and not in any other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct PrincipalId(pub(crate) u64);
 
 impl PrincipalId {
-    /// The handle of the overflow principal, which is shared by all names that got no slot or no
-    /// memory for a principal of their own. It has the default limits, and is never stale.
-    pub const OVERFLOW: Self = Self(u32::MAX);
+    /// A handle that is always stale.
+    pub(crate) const NONE: Self = Self(0);
+    /// The number of low bits that hold the slot's number. They suffice for twice `MAX_PRINCIPALS`.
+    const SLOT_BITS: u32 = MAX_PRINCIPALS.ilog2() + 2;
 
-    /// Returns the handle as a number.
-    #[must_use]
-    pub const fn raw(self) -> u32 {
-        self.0
+    /// Returns a handle that the process has not used yet, for the slot with this number.
+    pub(crate) fn unique(slot: u32) -> Self {
+        Self(next_serial() << Self::SLOT_BITS | u64::from(slot))
     }
 
-    /// Returns the handle for a number that [`raw`](Self::raw) returned. A number that never was a
-    /// handle gives a stale handle.
-    #[must_use]
-    pub const fn from_raw(raw: u32) -> Self {
-        Self(raw)
+    #[inline(always)]
+    pub(crate) fn slot(self) -> u32 {
+        self.0 as u32 & ((1 << Self::SLOT_BITS) - 1)
+    }
+
+    /// Returns the low bits of the serial number.
+    #[inline(always)]
+    pub(crate) fn short_serial(self) -> u32 {
+        (self.0 >> Self::SLOT_BITS) as u32
     }
 }
 
@@ -129,13 +124,11 @@ impl CountedSources {
 
 /// One value of a principal: its keys, limits and counts at one moment.
 #[repr(C)] // what a known key reads comes first
-pub(crate) struct Principal {
+pub(crate) struct PrincipalValue {
     /// The principal's name. It is stored here, and not in `shared`, to save a cache miss in each
     /// lookup by name.
     pub(crate) name: Arc<str>,
     pub(crate) id: PrincipalId,
-    /// The number of keys whose memory was reserved when the principal was created, at most 64.
-    pub(crate) prepaid_keys: u8,
     pub(crate) keys: Keys,
     pub(crate) quota_state: QuotaState,
     /// The number of live keys at which new keys are refused, or [`NO_KEY_LIMIT`].
@@ -146,9 +139,11 @@ pub(crate) struct Principal {
     /// The number of keys that the principal had admitted when this value was published.
     pub(crate) admitted: u64,
     pub(crate) shared: Arc<Shared>,
+    /// The number of keys whose memory was reserved when the principal was created, at most 64.
+    pub(crate) prepaid_keys: u8,
 }
 
-impl Principal {
+impl PrincipalValue {
     /// Returns the number of prepaid keys for a new principal with this key limit, from 1 to 64.
     pub(crate) fn prepaid_keys_for(key_limit: u64, config: &Config) -> u8 {
         // The result is 64, the size of an exact set, unless the engine belongs to a `KeyLimiter`.
@@ -254,11 +249,5 @@ impl Principal {
             quota_per_hour: self.quota_state.quota().map_or(f64::NAN, |quota| quota.rate_per_hour()),
             ..of_keys
         }
-    }
-
-    /// Returns whether the principal has a name. Only `PrincipalId::OVERFLOW` has none: it is
-    /// shared by all names that got no principal of their own.
-    pub(crate) fn has_name(&self) -> bool {
-        self.id != PrincipalId::OVERFLOW
     }
 }

@@ -8,7 +8,7 @@
 
 use super::descriptor::Write;
 use super::state::State;
-use super::Principal;
+use super::PrincipalValue;
 use crate::decision::Refusal;
 use crate::engine::keys::{Destination, Found, Lookup, Overfill};
 use crate::quota::state::{Payment, Refused};
@@ -113,7 +113,7 @@ impl Record {
     }
 }
 
-impl Principal {
+impl PrincipalValue {
     /// Returns whether small changes to this principal can go through its descriptor. If not, every
     /// change takes a swap.
     #[inline(always)]

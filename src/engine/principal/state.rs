@@ -1,6 +1,6 @@
 //! Reads a principal's current state: its keys, its quota, and how long a new key must wait.
 //!
-//! A [`Principal`] is the value as it was published. A [`Finished`] holds the sums of the changes
+//! A [`PrincipalValue`] is the value as it was published. A [`Finished`] holds the sums of the changes
 //! since then (view.rs). A [`State`] combines both. `source_count` is the count of the call's
 //! source.
 //!
@@ -8,7 +8,7 @@
 //! [`principal`](crate::engine::principal#terms).
 
 use super::descriptor::Finished;
-use super::{Principal, Shared};
+use super::{PrincipalId, PrincipalValue, Shared};
 use crate::decision::Refusal;
 use crate::engine::keys::{table::Table, Found};
 use crate::quota::state::{Payment, QuotaState, Refused};
@@ -18,7 +18,7 @@ use crate::sync::Arc;
 /// A principal as it is at one moment: its published value, plus the small changes since then.
 #[derive(Clone, Copy)]
 pub(crate) struct State<'a> {
-    pub(super) principal: &'a Principal,
+    pub(super) principal: &'a PrincipalValue,
     pub(super) finished: Finished,
     pub(crate) window: Window,
 }
@@ -26,18 +26,18 @@ pub(crate) struct State<'a> {
 impl<'a> State<'a> {
     /// Returns the state of an unpublished copy of a principal, which has no small changes to add.
     #[inline(always)]
-    pub(crate) fn of_unpublished(principal: &'a Principal, window: Window) -> Self {
+    pub(crate) fn of_unpublished(principal: &'a PrincipalValue, window: Window) -> Self {
         Self { principal, finished: Finished::default(), window }
     }
 
     /// Returns a copy of the principal that includes all changes since its publication. The caller
     /// may change the copy and publish it. This may allocate.
     #[inline(always)]
-    pub(crate) fn copy(&self) -> Principal {
+    pub(crate) fn copy(&self) -> PrincipalValue {
         let old = self.principal;
         let mut keys = old.keys.copy(self.window);
         keys.ring.count_recorded(self.finished.keys_in_layer.into());
-        Principal {
+        PrincipalValue {
             name: Arc::clone(&old.name),
             keys,
             quota_state: self.quota_state(),
@@ -55,6 +55,11 @@ impl<'a> State<'a> {
         let mut quota_state = self.principal.quota_state.clone();
         quota_state.spend(self.finished.spent);
         quota_state
+    }
+
+    /// Returns `false` for the stand-in of a principal that has no place in the engine.
+    pub(crate) fn is_published(&self) -> bool {
+        self.principal.id != PrincipalId::NONE
     }
 
     #[inline(always)]
@@ -142,10 +147,7 @@ impl<'a> State<'a> {
     /// Returns why a new key would be refused now, or `None` if the quota and the key limit both
     /// admit it.
     pub(crate) fn refusal(&self, source: Option<u64>) -> Option<Refusal> {
-        let (refusal, _) = self.payment(source).err()?;
-        // Names without a principal of their own share the overflow principal. Its refusals all
-        // have the same reason.
-        Some(if self.principal.has_name() { refusal } else { Refusal::Overflow })
+        self.payment(source).err().map(|(refusal, _)| refusal)
     }
 
     /// Returns the milliseconds until a new key would be admitted, if `ahead` other new keys are

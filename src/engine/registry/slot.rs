@@ -5,21 +5,27 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms) and [`registry`](crate::engine::registry).
 
-use crate::engine::principal::{Loaded, Principal, PrincipalId, Published};
+use crate::engine::principal::{Loaded, PrincipalId, PrincipalValue, Published};
 use crate::ring::Window;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{AtomicBool, AtomicU32, AtomicU64, Swap};
 
-/// The bit of `Slot::handle` that is set once the principal is listed.
+/// The bit of `Slot::listing` that is set once the principal is listed.
 const LISTED: u32 = 1;
+
+/// Returns the value of `Slot::listing` for a principal that is not listed yet.
+#[inline(always)]
+fn unlisted(id: PrincipalId) -> u32 {
+    id.short_serial() << 1
+}
 
 pub(crate) struct Slot {
     pub(crate) principal: Swap<Published>,
     /// The time of the principal's latest call, in milliseconds.
     pub(crate) last_call_ms: AtomicU64,
-    /// The handle of the slot's latest principal, with its lowest bit replaced by the [`LISTED`]
+    /// The low 31 bits of the serial number of the slot's latest principal, above the [`LISTED`]
     /// flag.
-    handle: AtomicU32,
+    listing: AtomicU32,
     /// Whether a thread is adding a Bloom filter layer to the principal. This is only a hint that
     /// avoids duplicate work, so a wrong value is harmless.
     pub(crate) growing: AtomicBool,
@@ -35,16 +41,16 @@ impl Slot {
         Self {
             principal: Swap::new(None),
             last_call_ms: AtomicU64::new(0),
-            handle: AtomicU32::new(0),
+            listing: AtomicU32::new(0),
             has_grown: AtomicBool::new(false),
             growing: AtomicBool::new(false),
         }
     }
 
     /// Creates a slot that holds this principal, already listed.
-    pub(super) fn holding(principal: Principal, last_call_ms: u64) -> Self {
+    pub(super) fn holding(principal: PrincipalValue, last_call_ms: u64) -> Self {
         Self {
-            handle: AtomicU32::new(principal.id.0 | LISTED),
+            listing: AtomicU32::new(unlisted(principal.id) | LISTED),
             has_grown: AtomicBool::new(principal.keys.has_grown()),
             principal: Swap::new(Some(Published::new(principal, last_call_ms))),
             last_call_ms: AtomicU64::new(last_call_ms),
@@ -52,29 +58,25 @@ impl Slot {
         }
     }
 
-    /// Starts the slot's next generation, and returns the handle for its new principal, which is
-    /// not listed yet. `number` is this slot's number, which takes the low `slot_bits` bits of the
-    /// handle. Only the thread that has taken the free slot may call this.
-    pub(super) fn next_handle(&self, number: u32, slot_bits: u32) -> PrincipalId {
-        let generation = (self.handle.load(Relaxed) >> slot_bits) + 1;
-        let id = PrincipalId(generation << slot_bits | number);
-        // The flag can take the lowest bit, because that bit belongs to the slot's number. It is
-        // the same in all handles of this slot, so no comparison needs it.
-        self.handle.store(id.0 & !LISTED, Relaxed);
+    /// Returns the handle for the slot's next principal, which is not listed yet. `number` is this
+    /// slot's number. Only the thread that has taken the free slot may call this.
+    pub(super) fn next_handle(&self, number: u32) -> PrincipalId {
+        let id = PrincipalId::unique(number);
+        self.listing.store(unlisted(id), Relaxed);
         id
     }
 
     /// Marks the principal as listed. Does nothing if the slot has been reused for another
     /// principal.
     pub(crate) fn list(&self, id: PrincipalId) {
-        let _ = self.handle.compare_exchange(id.0 & !LISTED, id.0 | LISTED, Release, Relaxed);
+        let _ = self.listing.compare_exchange(unlisted(id), unlisted(id) | LISTED, Release, Relaxed);
     }
 
     #[inline(always)]
     pub(crate) fn is_listed(&self, id: PrincipalId) -> bool {
         // Acquire: whoever gets the handle must see the limits that were applied before the
         // principal was listed.
-        self.handle.load(Acquire) == id.0 | LISTED
+        self.listing.load(Acquire) == unlisted(id) | LISTED
     }
 
     /// Stores a new principal in the slot, or empties the slot. Call this only while the slot is

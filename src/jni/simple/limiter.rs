@@ -220,7 +220,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_advanceTime<'frame>(
     call_with_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        limiter.engine.advance_time(call_time(now_ms, limiter.clock()));
+        limiter.engine.catch_up(call_time(now_ms, limiter.clock()));
         Ok(())
     });
 }

@@ -43,13 +43,6 @@ fn span(quota: Quota, config: LimiterConfig) -> Span {
     Span::new(quota.rate_per_hour(), quota.capacity(config.window_ms))
 }
 
-/// Returns how many keys a new principal with this quota may add at once. That is the quota's
-/// capacity, rounded. Each kind of limiter rounds in its own way, so this creates a limiter and
-/// asks it.
-pub(crate) fn initial_tokens(quota: Quota, config: LimiterConfig) -> u64 {
-    LimiterState::full(quota, config, 0).whole_tokens(0)
-}
-
 impl LimiterState {
     fn full(quota: Quota, config: LimiterConfig, now_ms: u64) -> Self {
         match config.limiter {
@@ -130,11 +123,10 @@ pub(crate) enum Payment {
 /// A principal's quota and the state of its limiter, as a plain value without atomics.
 #[derive(Clone, Default)]
 pub(crate) struct QuotaState {
-    /// The quota that was set last. It stays here after its removal, when `is_in_force` is false.
-    last_quota: Option<Quota>,
-    /// The limiter that counts the tokens of `last_quota`.
-    limiter: Option<LimiterState>,
-    /// Whether `last_quota` is enforced. If not, the principal has no quota.
+    /// The quota that was set last, and the limiter that counts its tokens. They stay here after
+    /// the quota's removal, when `is_in_force` is false.
+    last: Option<(Quota, LimiterState)>,
+    /// Whether the last quota is enforced. If not, the principal has no quota.
     is_in_force: bool,
     /// Whether the quota, or the lack of one, was set for this principal's name. If not, the
     /// principal follows the engine's default.
@@ -153,13 +145,23 @@ impl QuotaState {
     /// Returns the quota that is enforced now, or `None` if the principal has no quota.
     #[inline]
     pub(crate) fn quota(&self) -> Option<Quota> {
-        self.last_quota.filter(|_| self.is_in_force)
+        self.last_quota().filter(|_| self.is_in_force)
     }
 
     /// Returns the limiter that is enforced now, or `None` if the principal has no quota.
     #[inline(always)]
     fn limiter(&self) -> Option<&LimiterState> {
-        self.limiter.as_ref().filter(|_| self.is_in_force)
+        self.last_limiter().filter(|_| self.is_in_force)
+    }
+
+    #[inline(always)]
+    fn last_quota(&self) -> Option<Quota> {
+        self.last.as_ref().map(|&(quota, _)| quota)
+    }
+
+    #[inline(always)]
+    fn last_limiter(&self) -> Option<&LimiterState> {
+        self.last.as_ref().map(|(_, limiter)| limiter)
     }
 
     #[inline]
@@ -194,12 +196,15 @@ impl QuotaState {
     /// the state that this one was copied from.
     #[inline(always)]
     pub(crate) fn pay(&mut self, payment: Payment) {
-        match (payment, &mut self.limiter) {
+        match (payment, &mut self.last) {
             (Payment::Free, _) => return,
-            (Payment::Token(balance) | Payment::FromReserve(balance), Some(LimiterState::Bucket(bucket))) => {
+            (
+                Payment::Token(balance) | Payment::FromReserve(balance),
+                Some((_, LimiterState::Bucket(bucket))),
+            ) => {
                 bucket.set(balance);
             }
-            (Payment::Place { at_ms }, Some(LimiterState::Window(window))) => window.take(at_ms),
+            (Payment::Place { at_ms }, Some((_, LimiterState::Window(window)))) => window.take(at_ms),
             _ => unreachable!("the payment is of another quota state"),
         }
         self.charged = self.charged.saturating_add(1);
@@ -224,7 +229,7 @@ impl QuotaState {
 
     /// Applies all the payments that are added up in `spent`.
     pub(crate) fn spend(&mut self, spent: Spent) {
-        if let (true, Some(LimiterState::Bucket(bucket))) = (self.is_in_force, &mut self.limiter) {
+        if let (true, Some((_, LimiterState::Bucket(bucket)))) = (self.is_in_force, &mut self.last) {
             *bucket = bucket.after(spent);
             self.charged = self.charged.saturating_add(spent.tokens as u32);
         }
@@ -246,12 +251,12 @@ impl QuotaState {
 
     fn with_quota(&self, quota: Option<Quota>, config: LimiterConfig, now_ms: u64) -> Self {
         let Some(new) = quota else { return Self { is_in_force: false, ..self.clone() } };
-        let limiter = match &self.limiter {
-            Some(limiter) if self.last_quota == quota => limiter.clone(),
+        let limiter = match self.last_limiter() {
+            Some(limiter) if self.last_quota() == quota => limiter.clone(),
             Some(limiter) => limiter.next(new, config, now_ms),
             None => self.first_limiter(new, config, now_ms),
         };
-        Self { last_quota: quota, limiter: Some(limiter), is_in_force: true, ..self.clone() }
+        Self { last: Some((new, limiter)), is_in_force: true, ..self.clone() }
     }
 
     /// Returns the milliseconds until a caller gets a token, if `ahead` other callers each take one
@@ -290,7 +295,7 @@ impl QuotaState {
     }
 
     fn is_full(&self, now_ms: u64) -> bool {
-        self.limiter.as_ref().is_none_or(|limiter| limiter.is_full(now_ms))
+        self.last_limiter().is_none_or(|limiter| limiter.is_full(now_ms))
     }
 
     /// Returns how many new keys the quota would admit in a row at `now_ms`, or `None` without a

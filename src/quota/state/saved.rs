@@ -44,14 +44,14 @@ pub(super) struct SetAside {
 
 impl SavedBalance {
     fn of(quota_state: &QuotaState, now_ms: u64) -> Self {
-        let (level, taken) = match &quota_state.limiter {
+        let (level, taken) = match quota_state.last_limiter() {
             Some(LimiterState::Bucket(bucket)) => (bucket.level(now_ms), Vec::new()),
             Some(LimiterState::Window(window)) => {
                 (Level { bucket: window.tokens(now_ms), reserve: 0.0 }, window.taken(now_ms).to_vec())
             }
             None => (Level { bucket: f64::NAN, reserve: f64::NAN }, Vec::new()),
         };
-        Self { since_ms: now_ms, quota: quota_state.last_quota, is_own: quota_state.is_own, level, taken }
+        Self { since_ms: now_ms, quota: quota_state.last_quota(), is_own: quota_state.is_own, level, taken }
     }
 
     fn write(&self, writer: &mut Writer) {
@@ -159,8 +159,7 @@ impl QuotaState {
         kept_ms: Range<u64>,
     ) -> Option<Self> {
         let balance = SavedBalance::read(reader, kept_ms.start)?;
-        let mut quota_state =
-            Self { last_quota: balance.quota, limiter: balance.limiter(config), ..Self::default() };
+        let mut quota_state = Self { last: balance.quota.zip(balance.limiter(config)), ..Self::default() };
         // Under another quota, a windowed limiter may drop admissions that the next one must count.
         let may_forget =
             config.limiter == Limiter::Windowed && balance.quota.is_some() && balance.quota != default;
@@ -181,8 +180,7 @@ impl QuotaState {
     /// was kept.
     pub(crate) fn renew_if_full(&mut self, now_ms: u64) {
         if self.is_full(now_ms) {
-            self.last_quota = None;
-            self.limiter = None;
+            self.last = None;
         }
     }
 
@@ -209,15 +207,15 @@ impl QuotaState {
     /// that balance, minus the tokens taken since the restore. Otherwise the result is `running`.
     pub(super) fn resumed(&self, running: Self, config: LimiterConfig, now_ms: u64) -> Self {
         let Some(SetAside { balance, .. }) = self.set_aside.as_deref() else { return running };
-        let aside = Self { last_quota: balance.quota, limiter: balance.limiter(config), ..self.clone() };
+        let aside = Self { last: balance.quota.zip(balance.limiter(config)), ..self.clone() };
         let next = aside.with_quota(running.quota(), config, now_ms);
-        let limiter = match (next.limiter, running.limiter) {
-            (Some(saved), Some(limiter)) if self.charged > 0 && running.is_in_force => {
-                Some(saved.minus_charged(self.charged, limiter, now_ms))
+        let last = match (next.last, running.last) {
+            (Some((quota, saved)), Some((_, limiter))) if self.charged > 0 && running.is_in_force => {
+                Some((quota, saved.minus_charged(self.charged, limiter, now_ms)))
             }
             (saved, _) => saved,
         };
-        Self { limiter, set_aside: None, ..next }
+        Self { last, set_aside: None, ..next }
     }
 
     /// Returns whether the set-aside balance has refilled completely, or there is no such balance.
@@ -227,7 +225,7 @@ impl QuotaState {
         let Some(SetAside { balance, until_ms }) = self.set_aside.as_deref() else { return true };
         match balance.limiter(config) {
             Some(limiter) => limiter.is_full(now_ms),
-            None => self.limiter.is_some() || !balance.lacks_its_quota() || now_ms >= *until_ms,
+            None => self.last.is_some() || !balance.lacks_its_quota() || now_ms >= *until_ms,
         }
     }
 }

@@ -44,6 +44,7 @@ static inline tollgate_engine *twin(bool is_monotonic, double per_hour) {
 /* One for each file. Each returns 1 as soon as a check fails. */
 int test_settings(void);
 int test_decisions(void);
+int test_principals(void);
 int test_snapshots(void);
 int test_clocks(void);
 int test_many_keys(void);

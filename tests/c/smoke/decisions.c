@@ -1,12 +1,10 @@
-/* An engine's decisions, its principals, and its limits. */
+/* An engine's decisions and limits. */
 #include "check.h"
 
 static int decisions(tollgate_engine *engine) {
-    uint32_t bob = 0, again = 0;
+    tollgate_principal *bob = NULL, *again = NULL;
     CHECK(tollgate_intern(engine, NAME("bob"), 1000, &bob) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_intern(engine, NAME("bob"), 1000, &again) == TOLLGATE_STATUS_OK);
-    CHECK(bob == again);
-    CHECK(tollgate_is_live(engine, bob));
 
     CHECK(kind(tollgate_touch(engine, bob, 7, 1000)) == TOLLGATE_KIND_NEW);
     CHECK(!tollgate_contains(engine, bob, 7, 1000));
@@ -16,6 +14,7 @@ static int decisions(tollgate_engine *engine) {
     CHECK(kind(tollgate_track(engine, bob, 7, 1000)) == TOLLGATE_KIND_KNOWN);
     CHECK(kind(tollgate_touch(engine, bob, 7, 1000)) == TOLLGATE_KIND_KNOWN);
     CHECK(tollgate_contains(engine, bob, 7, 1000));
+    CHECK(tollgate_contains(engine, again, 7, 1000));
     CHECK(kind(tollgate_remember(engine, bob, UINT64_MAX, 1000)) == TOLLGATE_KIND_KNOWN);
     CHECK(tollgate_contains(engine, bob, UINT64_MAX, 1000));
 
@@ -55,38 +54,13 @@ static int decisions(tollgate_engine *engine) {
     CHECK(totals.stats.admitted == 5);
     CHECK(totals.memory_bytes > 0);
 
-    /* Idle for more than a window: swept, and the handle is stale. */
+    /* Idle for more than a window: swept, and the principal starts anew. */
     CHECK(tollgate_sweep(engine, 1000 + 3 * (uint64_t)HOUR) == 1);
-    CHECK(!tollgate_is_live(engine, bob));
-    CHECK(kind(tollgate_track(engine, bob, 7, 1000 + 3 * (uint64_t)HOUR)) == TOLLGATE_KIND_STALE);
-    CHECK(tollgate_read_stats(engine, bob, 1000, &stats) == TOLLGATE_STATUS_STALE);
-    return 0;
-}
-
-static int principals(tollgate_engine *engine) {
-    uint32_t handles[3] = {0, 0, 0}, carol = 0;
-    size_t count = 77, length = 0;
-    char name[8];
-    CHECK(tollgate_list_principals(engine, NULL, 0, &count) == TOLLGATE_STATUS_OK);
-    CHECK(count == 0);
-    CHECK(tollgate_intern(engine, NAME("carol"), 0, &carol) == TOLLGATE_STATUS_OK);
-    uint32_t dave = 0;
-    CHECK(tollgate_intern(engine, NAME("dave, with a long name"), 0, &dave) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_list_principals(engine, handles, 1, &count) == TOLLGATE_STATUS_OK);
-    CHECK(count == 2 && handles[0] != 0 && handles[1] == 0);
-    CHECK(tollgate_list_principals(engine, handles, 3, &count) == TOLLGATE_STATUS_OK);
-    CHECK(count == 2 && handles[2] == 0);
-    CHECK((handles[0] == carol && handles[1] == dave) || (handles[0] == dave && handles[1] == carol));
-    CHECK(tollgate_principal_name(engine, carol, name, sizeof name, &length) == TOLLGATE_STATUS_OK);
-    CHECK(strcmp(name, "carol") == 0 && length == 5);
-    CHECK(tollgate_principal_name(engine, dave, name, sizeof name, &length) == TOLLGATE_STATUS_OK);
-    CHECK(strcmp(name, "dave, w") == 0 && length == 22);
-    CHECK(tollgate_principal_name(engine, dave, NULL, 0, NULL) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_principal_name(engine, 0x12345, name, sizeof name, NULL) == TOLLGATE_STATUS_STALE);
-    CHECK(tollgate_principal_name(NULL, carol, name, sizeof name, NULL) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_list_principals(engine, NULL, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_list_principals(engine, handles, 3, NULL) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_list_principals(NULL, handles, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_stats(engine, bob, 1000, &stats) == TOLLGATE_STATUS_OK);
+    CHECK(stats.admitted == 0 && stats.bytes == 0);
+    CHECK(kind(tollgate_track(engine, bob, 7, 1000 + 3 * (uint64_t)HOUR)) == TOLLGATE_KIND_ADMITTED);
+    tollgate_principal_free(again);
+    tollgate_principal_free(bob);
     return 0;
 }
 
@@ -97,7 +71,7 @@ static int sources(void) {
     CHECK(tollgate_config_set_default_quota(config, 10.0, 1.0, NULL, 0) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
     tollgate_config_free(config);
-    uint32_t gina = 0;
+    tollgate_principal *gina = NULL;
     CHECK(tollgate_intern(engine, NAME("gina"), 0, &gina) == TOLLGATE_STATUS_OK);
     for (uint64_t pid = 0; pid < 20; pid++) {
         tollgate_kind expected = pid < 10 ? TOLLGATE_KIND_ADMITTED : TOLLGATE_KIND_THROTTLED;
@@ -118,51 +92,58 @@ static int sources(void) {
     CHECK(count == 2 && listed[2].new_pids == 0);
 
     count = 77;
-    CHECK(tollgate_list_sources(engine, 0x12345, 0, listed, 3, &count) == TOLLGATE_STATUS_STALE);
+    CHECK(tollgate_list_sources(engine, NULL, 0, listed, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_list_sources(NULL, gina, 0, listed, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_list_sources(engine, gina, 0, NULL, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_list_sources(engine, gina, 0, listed, 3, NULL) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(count == 77); /* outputs only on success */
-    CHECK(kind(tollgate_track_from(engine, 0x12345, 1, 2, 0)) == TOLLGATE_KIND_STALE);
+    CHECK(kind(tollgate_track_from(engine, NULL, 1, 2, 0)) == TOLLGATE_KIND_FAULT);
     CHECK(kind(tollgate_track_from(NULL, gina, 1, 2, 0)) == TOLLGATE_KIND_FAULT);
+    tollgate_principal_free(gina);
     tollgate_engine_free(engine);
     return 0;
 }
 
 static int nulls(tollgate_engine *engine) {
-    uint32_t id = 77;
+    tollgate_principal *id = NULL;
     tollgate_stats stats;
-    CHECK(kind(tollgate_track(NULL, 1, 2, 3)) == TOLLGATE_KIND_FAULT);
-    CHECK(kind(tollgate_touch(NULL, 1, 2, 3)) == TOLLGATE_KIND_FAULT);
-    CHECK(kind(tollgate_remember(NULL, 1, 2, 3)) == TOLLGATE_KIND_FAULT);
-    CHECK(!tollgate_contains(NULL, 1, 2, 3));
-    CHECK(!tollgate_is_live(NULL, 1));
     CHECK(tollgate_sweep(NULL, 1) == 0);
     CHECK(tollgate_intern(NULL, NAME("x"), 0, &id) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_intern(engine, NULL, 3, 0, &id) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_intern(engine, NAME("x"), 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_intern(engine, "\xff", 1, 0, &id) == TOLLGATE_STATUS_NOT_UTF8);
-    CHECK(id == 77); /* outputs only on success */
+    CHECK(id == NULL); /* outputs only on success */
     CHECK(tollgate_intern(engine, NULL, 0, 0, &id) == TOLLGATE_STATUS_OK); /* the empty name */
+    CHECK(kind(tollgate_track(NULL, id, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_track(engine, NULL, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_touch(NULL, id, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_touch(engine, NULL, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_remember(NULL, id, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_remember(engine, NULL, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(!tollgate_contains(NULL, id, 2, 3) && !tollgate_contains(engine, NULL, 2, 3));
+    CHECK(!tollgate_forget(engine, NULL, 2, 3) && tollgate_refusal(engine, NULL, NULL, 2, 3) == TOLLGATE_REASON_NONE);
     CHECK(tollgate_engine_new(NULL, &engine, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_set_quota(NULL, NAME("x"), 1, 1, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_set_unlimited(NULL, NAME("x"), 0) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_clear_quota(NULL, NAME("x"), 0) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_set_default_quota(NULL, 1, 1, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_clear_default_quota(NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_read_stats(NULL, 1, 0, &stats) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_stats(NULL, id, 0, &stats) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_stats(engine, NULL, 0, &stats) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_read_stats(engine, id, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_read_ignored_sources(engine, NULL) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_read_totals(engine, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_config_set_layers(NULL, 4) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_config_set_default_quota(NULL, 1, 1, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
     tollgate_config_free(NULL);
+    tollgate_principal_free(id);
+    tollgate_principal_free(NULL);
     tollgate_engine_free(NULL);
     return 0;
 }
 
 static int key_limits(void) {
-    uint32_t alice;
+    tollgate_principal *alice = NULL;
     uint64_t limit = 77, wait_ms = 0;
     tollgate_engine *engine = NULL;
     tollgate_config *config = tollgate_config_new();
@@ -200,7 +181,9 @@ static int key_limits(void) {
     CHECK(tollgate_set_default_key_limit(NULL, 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_read_key_limit(engine, alice, NULL) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_sweep(engine, 3 * HOUR) == 1);
-    CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_STALE && limit == 4);
+    limit = 77;
+    CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == 4);
+    tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     return 0;
 }
@@ -231,7 +214,7 @@ static int keys_of_bytes(void) {
 
 /* Ten keys an hour: after the burst, one comes every six minutes. */
 static int waits(void) {
-    uint32_t alice;
+    tollgate_principal *alice = NULL;
     uint64_t wait_ms = 77;
     tollgate_engine *engine = twin(true, 10.0);
     CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
@@ -247,7 +230,8 @@ static int waits(void) {
     CHECK(tollgate_wait_ms(NULL, alice, 0, 0, &wait_ms) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_wait_ms_from(engine, alice, 7, 0, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_sweep(engine, 3 * HOUR) == 1);
-    CHECK(tollgate_wait_ms(engine, alice, 0, 3 * HOUR, &wait_ms) == TOLLGATE_STATUS_STALE);
+    CHECK(tollgate_wait_ms(engine, alice, 0, 3 * HOUR, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == 0);
+    tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     return 0;
 }
@@ -255,7 +239,7 @@ static int waits(void) {
 static int a_full_engine(void) {
     const tollgate_status full = TOLLGATE_STATUS_FULL;
     char error[160] = "";
-    uint32_t alice = 0;
+    tollgate_principal *alice = NULL;
     uint64_t key = 0, refused = 0;
     tollgate_engine *engine = NULL;
     tollgate_config *config = tollgate_config_new();
@@ -268,6 +252,7 @@ static int a_full_engine(void) {
     memset(name, 'x', sizeof name);
     CHECK(tollgate_set_default_key_limit(engine, 100000, 0) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
+    CHECK(kind(tollgate_track(engine, alice, key++, 0)) == TOLLGATE_KIND_ADMITTED);
     CHECK(tollgate_set_unlimited(engine, name, sizeof name, 0) == TOLLGATE_STATUS_OK);
 
     CHECK(tollgate_set_quota(engine, NAME("bob"), 1, 1, 0, error, sizeof error) == full && error[0] != 0);
@@ -278,19 +263,18 @@ static int a_full_engine(void) {
     }
     CHECK(tollgate_refusal(engine, alice, NULL, key, 0) == TOLLGATE_REASON_MEMORY);
     CHECK(tollgate_read_refused_for_memory(engine, &refused) == TOLLGATE_STATUS_OK && refused == 1);
+    tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     return 0;
 }
 
 int test_decisions(void) {
-    tollgate_engine *engine = NULL, *other = NULL;
+    tollgate_engine *engine = NULL;
     tollgate_config *config = tollgate_config_new();
     CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_engine_new(config, &other, NULL, 0) == TOLLGATE_STATUS_OK);
     tollgate_config_free(config);
-    int failed = principals(other) || decisions(engine) || sources() || nulls(engine) || key_limits() ||
-                 keys_of_bytes() || waits() || a_full_engine();
+    int failed = decisions(engine) || sources() || nulls(engine) || key_limits() || keys_of_bytes() || waits() ||
+                 a_full_engine();
     tollgate_engine_free(engine);
-    tollgate_engine_free(other);
     return failed;
 }

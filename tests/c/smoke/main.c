@@ -10,15 +10,16 @@ static int versions(void) {
     CHECK(strcmp(tollgate_status_text(TOLLGATE_STATUS_OK), "ok") == 0);
     CHECK(strcmp(tollgate_status_text(-7), "unknown status") == 0);
     for (int32_t status = 0; status <= 8; status++) {
-        CHECK(strcmp(tollgate_status_text(status), "unknown status") != 0);
+        /* The number 5 is no longer in use. */
+        CHECK((strcmp(tollgate_status_text(status), "unknown status") == 0) == (status == 5));
     }
     CHECK(strcmp(tollgate_status_text(9), "unknown status") == 0);
     return 0;
 }
 
 int main(void) {
-    if (versions() || test_settings() || test_decisions() || test_snapshots() || test_clocks() || test_many_keys() ||
-        test_rates() || test_filter() || test_limiter()) {
+    if (versions() || test_settings() || test_decisions() || test_principals() || test_snapshots() || test_clocks() ||
+        test_many_keys() || test_rates() || test_filter() || test_limiter()) {
         return 1;
     }
     printf("smoke: %d checks\n", checks);

@@ -7,7 +7,7 @@ static int many_keys_are_answered_like_single_ones(bool has_source, bool in_plac
     static uint64_t keys[1001], apart[1001], expected[1000];
     uint64_t *decisions = in_place ? keys : apart;
     int kinds[256] = {0};
-    uint32_t of_single, of_many;
+    tollgate_principal *of_single = NULL, *of_many = NULL;
     tollgate_engine *single = twin(true, 300.0);
     tollgate_engine *many = twin(true, 300.0);
     CHECK(tollgate_intern(single, NAME("alice"), 0, &of_single) == TOLLGATE_STATUS_OK);
@@ -30,6 +30,8 @@ static int many_keys_are_answered_like_single_ones(bool has_source, bool in_plac
         CHECK(decisions[count] == 77);
     }
     CHECK(kinds[TOLLGATE_KIND_KNOWN] > 0 && kinds[TOLLGATE_KIND_ADMITTED] > 0 && kinds[TOLLGATE_KIND_THROTTLED] > 0);
+    tollgate_principal_free(of_single);
+    tollgate_principal_free(of_many);
     tollgate_engine_free(single);
     tollgate_engine_free(many);
     return 0;
@@ -37,7 +39,7 @@ static int many_keys_are_answered_like_single_ones(bool has_source, bool in_plac
 
 static int many_keys_with_bad_arguments(void) {
     uint64_t keys[4] = {1, 2, 3, 4}, decisions[2] = {77, 77};
-    uint32_t alice;
+    tollgate_principal *alice = NULL;
     tollgate_stats stats;
     tollgate_engine *engine = twin(true, 300.0);
     CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
@@ -56,8 +58,14 @@ static int many_keys_with_bad_arguments(void) {
     /* Arrays that only touch each other do not overlap. */
     CHECK(tollgate_track_many(engine, alice, keys, 2, 0, keys + 2) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_sweep(engine, 3 * HOUR) == 1);
+    /* The failures above have written decisions over the keys. */
+    keys[0] = 1;
+    keys[1] = 2;
     CHECK(tollgate_track_many(engine, alice, keys, 2, 3 * HOUR, decisions) == TOLLGATE_STATUS_OK);
-    CHECK(kind(decisions[0]) == TOLLGATE_KIND_STALE && kind(decisions[1]) == TOLLGATE_KIND_STALE);
+    CHECK(kind(decisions[0]) == TOLLGATE_KIND_ADMITTED && kind(decisions[1]) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_track_many(engine, NULL, keys, 2, 3 * HOUR, decisions) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(kind(decisions[0]) == TOLLGATE_KIND_FAULT && kind(decisions[1]) == TOLLGATE_KIND_FAULT);
+    tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     return 0;
 }

@@ -35,7 +35,7 @@ static int settings(void) {
     tollgate_config_free(config);
 
     /* The settings took effect: two an hour, and no wait above 500 ms. */
-    uint32_t alice = 0;
+    tollgate_principal *alice = NULL;
     CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 1, 0)) == TOLLGATE_KIND_ADMITTED);
     CHECK(kind(tollgate_track(engine, alice, 2, 0)) == TOLLGATE_KIND_ADMITTED);
@@ -43,6 +43,7 @@ static int settings(void) {
     CHECK(kind(refused) == TOLLGATE_KIND_THROTTLED);
     CHECK(tollgate_decision_retry_after_ms(refused) >= 1);
     CHECK(tollgate_decision_retry_after_ms(refused) <= 500);
+    tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     return 0;
 }
@@ -69,7 +70,7 @@ static int sizes(void) {
 static int limiters(void) {
     char error[160] = "";
     tollgate_engine *engine = NULL;
-    uint32_t frank = 0;
+    tollgate_principal *frank = NULL;
     tollgate_config *config = tollgate_config_new();
     CHECK(tollgate_config_set_limiter(config, 2, error, sizeof error) == TOLLGATE_STATUS_OUT_OF_RANGE);
     CHECK(strcmp(error, "limiter = 2: must be 0 (token bucket) or 1 (windowed)") == 0);
@@ -88,6 +89,7 @@ static int limiters(void) {
         }
         /* At most one ID in a thousand is wrongly called known, and so not admitted. */
         CHECK(admitted <= within_an_hour[n] && admitted >= within_an_hour[n] - 3);
+        tollgate_principal_free(frank);
         tollgate_engine_free(engine);
     }
     tollgate_config_free(config);

@@ -5,7 +5,7 @@ int test_snapshots(void) {
     char error[200] = "";
     tollgate_engine *engine = NULL, *back = NULL;
     tollgate_restored restored;
-    uint32_t erin = 0;
+    tollgate_principal *erin = NULL;
     size_t length = 0;
     tollgate_config *config = tollgate_config_new();
     CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
@@ -21,6 +21,7 @@ int test_snapshots(void) {
     CHECK(tollgate_engine_restore(config, bytes, length, 2, &back, &restored, error, sizeof error) ==
           TOLLGATE_STATUS_OK);
     CHECK(restored.principals == 1 && restored.layers >= 1 && restored.layers_left_out == 0);
+    tollgate_principal_free(erin);
     CHECK(tollgate_intern(back, NAME("erin"), 2, &erin) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(back, erin, 499, 2)) == TOLLGATE_KIND_KNOWN);
     tollgate_engine_free(back);
@@ -39,6 +40,7 @@ int test_snapshots(void) {
     CHECK(tollgate_snapshot_write(snapshot, path, strlen(path), error, sizeof error) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_engine_restore_file(config, path, strlen(path), 2, &back, NULL, error, sizeof error) ==
           TOLLGATE_STATUS_OK);
+    tollgate_principal_free(erin);
     CHECK(tollgate_intern(back, NAME("erin"), 2, &erin) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_contains(back, erin, 0, 2));
     tollgate_engine_free(back);
@@ -55,6 +57,7 @@ int test_snapshots(void) {
     CHECK(tollgate_snapshot_new(NULL, 0) == NULL);
     tollgate_snapshot_free(snapshot);
     tollgate_snapshot_free(NULL);
+    tollgate_principal_free(erin);
     tollgate_engine_free(engine);
     tollgate_config_free(config);
     return 0;

@@ -10,20 +10,17 @@ int main(void) {
     tollgate_config_free(config);
 
     const uint64_t producer_ids[] = {1, 2, 3, 1};
-    uint32_t alice;
+    tollgate_principal *alice;
     if (tollgate_intern(engine, "alice", 5, 0, &alice) != TOLLGATE_STATUS_OK) return 1;
     for (uint64_t now_ms = 0; now_ms <= 7200000; now_ms += 7200000) {
         tollgate_sweep(engine, now_ms);
         for (int i = 0; i < 4; i++) {
             uint64_t decision = tollgate_track(engine, alice, producer_ids[i], now_ms);
-            while (tollgate_decision_kind(decision) == TOLLGATE_KIND_STALE) {
-                if (tollgate_intern(engine, "alice", 5, now_ms, &alice) != TOLLGATE_STATUS_OK) return 1;
-                decision = tollgate_track(engine, alice, producer_ids[i], now_ms);
-            }
             printf(tollgate_decision_kind(decision) == TOLLGATE_KIND_THROTTLED ? "refused " : "passed ");
         }
         tollgate_stats stats;
         if (tollgate_read_stats(engine, alice, now_ms, &stats) == TOLLGATE_STATUS_OK) printf("%.0f/h\n", stats.rate_per_hour);
     }
+    tollgate_principal_free(alice);
     tollgate_engine_free(engine);
 }

@@ -10,7 +10,7 @@ int main(void) {
     (void)tollgate_config_set_seed; (void)tollgate_config_size; (void)tollgate_engine_new;
     (void)tollgate_snapshot_new; (void)tollgate_snapshot_bytes; (void)tollgate_snapshot_write;
     (void)tollgate_engine_restore; (void)tollgate_engine_restore_file; (void)tollgate_intern;
-    (void)tollgate_is_live; (void)tollgate_principal_name; (void)tollgate_list_principals;
+    (void)tollgate_principal_name; (void)tollgate_list_principals;
     (void)tollgate_key_of; (void)tollgate_track; (void)tollgate_track_from;
     (void)tollgate_track_many; (void)tollgate_track_many_from; (void)tollgate_contains;
     (void)tollgate_touch; (void)tollgate_remember; (void)tollgate_forget; (void)tollgate_refusal;

@@ -15,10 +15,15 @@ struct Snapshot : tollgate::Snapshot {
     using Base::bytes, Base::write;
 };
 
+struct Principal : tollgate::Principal {
+    using Base = tollgate::Principal;
+    using Base::name;
+};
+
 struct Engine : tollgate::Engine {
     using Base = tollgate::Engine;
-    using Base::snapshot, Base::restore, Base::restore_file, Base::intern, Base::is_live,
-    Base::name, Base::principals, Base::key_of, Base::track, Base::track_from, Base::track_many,
+    using Base::snapshot, Base::restore, Base::restore_file, Base::intern,
+    Base::principals, Base::key_of, Base::track, Base::track_from, Base::track_many,
     Base::track_many_from, Base::contains, Base::touch, Base::remember, Base::forget, Base::refusal,
     Base::wait_ms, Base::wait_ms_from, Base::set_key_limit, Base::clear_key_limit,
     Base::set_default_key_limit, Base::key_limit, Base::set_quota, Base::set_unlimited,

@@ -9,11 +9,12 @@ class Demo {
         has(TollgateConfig.Builder.class, "windowMs layers defaultKeyLimit defaultQuota limiter maxThrottleMs "
                 + "falsePositiveRate maxPrincipals maxMemoryBytes monotonicClock seed");
         has(TollgateConfig.class, "sizeOfFilter");
-        has(Tollgate.class, "create snapshot writeSnapshot restore restoreFile intern isLive name principals "
+        has(Tollgate.class, "create snapshot writeSnapshot restore restoreFile intern principals "
                 + "keyOf track trackFrom trackMany trackManyFrom contains touch remember forget "
                 + "refusal waitMs waitMsFrom setKeyLimit clearKeyLimit setDefaultKeyLimit keyLimit "
                 + "setQuota setUnlimited clearQuota setDefaultQuota clearDefaultQuota stats totals "
                 + "sources ignoredSources refusedForMemory sweep");
+        has(Principal.class, "name");
         has(KeyLimiter.class, "check insert isActive forget reset setQuota setKeyLimit setDefaultQuota "
                 + "setDefaultKeyLimit usage forEachTenant tenants memoryBytes refusedForRoom save");
         has(KeyLimiter.Builder.class, "keyLimit quota maxTenants maxMemoryBytes clock restore restoreFile");

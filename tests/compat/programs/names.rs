@@ -10,7 +10,7 @@
 //! [snapshot::write_file] [snapshot::read_file]
 //!
 //! [Engine::new] [Engine::snapshot] [Engine::try_snapshot] [Engine::restore] [Engine::try_restore]
-//! [Engine::intern] [Engine::is_live] [Engine::name] [Engine::for_each_principal] [Engine::key_of]
+//! [Engine::intern] [Principal::name] [Engine::for_each_principal] [Engine::key_of]
 //! [Engine::track] [Engine::track_from] [Engine::track_many] [Engine::track_many_from]
 //! [Engine::pin] [Engine::contains] [Engine::touch] [Engine::remember] [Engine::forget]
 //! [Engine::refusal] [Engine::wait_ms] [Engine::wait_ms_from] [Engine::set_key_limit]
@@ -21,7 +21,6 @@
 //!
 //! [Pinned::track]
 //!
-//! [PrincipalId::OVERFLOW]
 //!
 //! [Limiter::TokenBucket] [Limiter::Windowed]
 //!

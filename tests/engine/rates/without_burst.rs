@@ -45,7 +45,7 @@ fn a_quota_keeps_its_rate_with_and_without_a_source() {
         for source in [None, Some(7)] {
             let quota = Quota::per_hour(per_second * 3600.0, 0.0).unwrap();
             let engine = Engine::new(Config::builder().seed(1).default_quota(Some(quota)).build().unwrap());
-            let alice = engine.intern("alice", 0);
+            let alice = &engine.intern("alice", 0);
             let mut key = 0;
             assert_rate(per_second, |now_ms| loop {
                 key += 1;

@@ -1,26 +1,21 @@
 //! What is dropped and when, the limits of memory and principals, and clocks that are wrong.
 
-use super::{admitted, builder, engine, quota, remember, HOUR, PERIOD};
-use std::collections::HashSet;
+use super::{admitted, builder, engine, has_place, place, quota, remember, HOUR, PERIOD};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::thread;
 use std::time::Duration;
-use tollgate::{Decision, Engine, PrincipalId};
+use tollgate::{Decision, Engine, Principal};
 
 #[test]
 fn sweep_drops_expired_layers_and_idle_principals() {
     let engine = engine(builder());
-    let (alice, bob) = (engine.intern("alice", 0), engine.intern("bob", 0));
+    let (alice, bob) = (&engine.intern("alice", 0), &engine.intern("bob", 0));
     admitted(&engine, alice, 0..1000, 0);
     assert_eq!(engine.track(bob, 1, HOUR - 1), Decision::Admitted);
     assert_eq!(engine.sweep(HOUR - 1).principals, 0);
     assert_eq!(engine.sweep(HOUR).principals, 1);
-    assert!(!engine.is_live(alice) && engine.is_live(bob));
-    assert_eq!(engine.track(alice, 1, HOUR), Decision::Stale);
-    assert_eq!(engine.stats(alice, HOUR), None);
-    let again = engine.intern("alice", HOUR);
-    assert_ne!(again, alice);
-    assert_eq!(engine.track(again, 1, HOUR), Decision::Admitted);
+    assert!(!has_place(&engine, alice) && has_place(&engine, bob));
+    assert_eq!(engine.track(alice, 1, HOUR), Decision::Admitted);
     // Counters of dropped principals stay in the totals.
     assert_eq!(engine.totals(HOUR).stats.admitted, 1002);
 }
@@ -29,7 +24,7 @@ fn sweep_drops_expired_layers_and_idle_principals() {
 #[test]
 fn a_sweep_drops_no_live_layer() {
     let engine = engine(builder().false_positive_rate(1e-6));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let mut dropped = 0;
     for step in 0..200u64 {
         let now = step * PERIOD / 10;
@@ -49,7 +44,7 @@ fn a_sweep_drops_no_live_layer() {
 fn a_quota_of_less_than_an_id_a_layer_works() {
     for rate in [1.0, 0.001, f64::MIN_POSITIVE] {
         let engine = engine(builder().default_quota(quota(rate, 1.0)));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         assert_eq!(admitted(&engine, alice, 0..100, 0), 1, "{rate} an hour");
         // Beyond the exact set, into layers that start with room for one.
         remember(&engine, alice, 0..1000, 0);
@@ -60,10 +55,10 @@ fn a_quota_of_less_than_an_id_a_layer_works() {
 #[test]
 fn reads_never_see_an_expired_layer_though_no_sweep_ran() {
     let engine = engine(builder());
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     admitted(&engine, alice, 0..1000, 0);
     assert!((0..1000).all(|pid| !engine.contains(alice, pid, HOUR)));
-    assert_eq!(engine.stats(alice, HOUR).unwrap().layers, 0);
+    assert_eq!(engine.stats(alice, HOUR).layers, 0);
 }
 
 #[test]
@@ -71,30 +66,11 @@ fn dropping_hands_out_no_token() {
     // One id every two hours: after an idle hour the bucket is not full, so the principal must
     // stay.
     let engine = engine(builder().default_quota(quota(0.5, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(engine.track(alice, 1, 0), Decision::Admitted);
     assert_eq!(engine.sweep(HOUR).principals, 0);
-    assert!(matches!(engine.track(engine.intern("alice", HOUR), 2, HOUR), Decision::Throttled { .. }));
+    assert!(matches!(engine.track(&engine.intern("alice", HOUR), 2, HOUR), Decision::Throttled { .. }));
     assert_eq!(engine.sweep(2 * HOUR).principals, 1);
-}
-
-#[test]
-fn principals_beyond_the_limit_share_the_overflow_principal() {
-    let engine = engine(builder().max_principals(3).default_quota(quota(5.0, 1.0)));
-    let ids: Vec<_> = (0..10).map(|n| engine.intern(&format!("user-{n}"), 0)).collect();
-    assert_eq!(ids.iter().collect::<HashSet<_>>().len(), 4);
-    assert!(ids[3..].iter().all(|&id| id == PrincipalId::OVERFLOW));
-    assert_eq!(admitted(&engine, ids[0], 0..10, 0), 5);
-    // All seven share one principal.
-    assert_eq!(
-        (3..10).map(|n| admitted(&engine, ids[n], n as u64 * 10..n as u64 * 10 + 10, 0)).sum::<u64>(),
-        5
-    );
-    let totals = engine.totals(0);
-    assert_eq!((totals.principals, totals.overflow_interns), (3, 7));
-    // A swept principal makes room.
-    engine.sweep(HOUR);
-    assert_ne!(engine.intern("user-9", HOUR), PrincipalId::OVERFLOW);
 }
 
 #[test]
@@ -103,7 +79,7 @@ fn memory_stays_under_its_limit_and_evictions_are_counted() {
     let engine = engine(builder().max_memory_bytes(limit).max_principals(100));
     let ids: Vec<_> = (0..20).map(|n| engine.intern(&format!("user-{n}"), 0)).collect();
     for round in 0..50u64 {
-        for (n, &id) in ids.iter().enumerate() {
+        for (n, id) in ids.iter().enumerate() {
             for pid in 0..1000 {
                 let decision = engine.track(id, round * 1000 + pid + n as u64 * 1_000_000, round);
                 assert!(matches!(decision, Decision::Known | Decision::Admitted), "{decision:?}");
@@ -120,7 +96,7 @@ fn memory_stays_under_its_limit_and_evictions_are_counted() {
 fn a_name_that_gets_no_slot_evicts_nothing() {
     let limit = 1 << 20;
     let engine = engine(builder().max_principals(1).max_memory_bytes(limit));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let mut pids = 0..1000;
     while engine.totals(0).memory_bytes < limit * 9 / 16 {
         admitted(&engine, alice, pids.clone(), 0);
@@ -131,7 +107,7 @@ fn a_name_that_gets_no_slot_evicts_nothing() {
     engine.set_quota(&"x".repeat(free as usize - 300), None, 0).unwrap();
     let before = engine.totals(0);
     assert!(before.memory_bytes > limit - 100);
-    assert_eq!(engine.intern("bob", 0), PrincipalId::OVERFLOW);
+    assert_eq!(place(&engine, "bob", 0), None);
     assert_eq!(engine.totals(0).evicted_layers, before.evicted_layers);
 }
 
@@ -139,23 +115,23 @@ fn a_name_that_gets_no_slot_evicts_nothing() {
 fn eviction_takes_what_is_missing_and_spares_the_smaller() {
     let limit = 4 << 20;
     let engine = engine(builder().max_principals(10).max_memory_bytes(limit));
-    let (large, small) = (engine.intern("large", 0), engine.intern("small", 0));
+    let (large, small) = (&engine.intern("large", 0), &engine.intern("small", 0));
     admitted(&engine, small, 0..20_000, 0);
-    let small_before = engine.stats(small, 0).unwrap();
+    let small_before = engine.stats(small, 0);
     let mut pid = 0;
     while engine.totals(0).evicted_layers == 0 {
         admitted(&engine, large, pid..pid + 1000, 0);
         pid += 1000;
     }
-    let small_after = engine.stats(small, 0).unwrap();
+    let small_after = engine.stats(small, 0);
     assert_eq!((small_after.live_pids, small_after.layers), (small_before.live_pids, small_before.layers));
     let after = engine.totals(0);
     assert!(after.memory_bytes > limit / 2, "{} bytes left of {limit}", after.memory_bytes);
-    assert!(engine.stats(large, 0).unwrap().live_pids > pid / 3, "the large one lost nearly all");
+    assert!(engine.stats(large, 0).live_pids > pid / 3, "the large one lost nearly all");
 }
 
 /// Runs `call` while four threads flood one principal with new IDs and the memory is full.
-fn during_a_flood<T>(engine: &Engine, flooded: PrincipalId, call: impl FnOnce() -> T) -> T {
+fn during_a_flood<T>(engine: &Engine, flooded: &Principal, call: impl FnOnce() -> T) -> T {
     let is_over = AtomicBool::new(false);
     thread::scope(|scope| {
         for thread in 0..4u64 {
@@ -177,21 +153,21 @@ fn during_a_flood<T>(engine: &Engine, flooded: PrincipalId, call: impl FnOnce() 
 #[test]
 fn threads_that_need_a_layer_at_once_evict_for_one() {
     let engine = engine(builder().max_principals(10).max_memory_bytes(4 << 20));
-    let (large, small) = (engine.intern("large", 0), engine.intern("small", 0));
+    let (large, small) = (&engine.intern("large", 0), &engine.intern("small", 0));
     admitted(&engine, small, 0..20_000, 0);
-    let small_before = engine.stats(small, 0).unwrap().live_pids;
+    let small_before = engine.stats(small, 0).live_pids;
     let fewest = during_a_flood(&engine, large, || {
-        let live = |_| engine.stats(large, 0).unwrap().live_pids;
+        let live = |_| engine.stats(large, 0).live_pids;
         (0..).take_while(|_| engine.totals(0).evicted_layers < 100).map(live).min().unwrap()
     });
     assert!(fewest > 100_000, "the flooded principal had only {fewest} IDs left");
-    assert_eq!(engine.stats(small, 0).unwrap().live_pids, small_before);
+    assert_eq!(engine.stats(small, 0).live_pids, small_before);
 }
 
 #[test]
 fn a_new_name_waits_for_memory_that_a_reader_still_holds() {
     let engine = engine(builder().max_principals(5_000).max_memory_bytes(16 << 20));
-    let large = engine.intern("large", 0);
+    let large = &engine.intern("large", 0);
     let mut pid = 0;
     while engine.totals(0).evicted_layers == 0 {
         admitted(&engine, large, pid..pid + 1000, 0);
@@ -200,7 +176,7 @@ fn a_new_name_waits_for_memory_that_a_reader_still_holds() {
     let is_reading = AtomicBool::new(false);
     let ids: Vec<_> = thread::scope(|scope| {
         scope.spawn(|| {
-            engine.for_each_principal(|_, _| {
+            engine.for_each_principal(|_| {
                 if !is_reading.swap(true, Relaxed) {
                     thread::sleep(Duration::from_millis(10));
                 }
@@ -210,20 +186,19 @@ fn a_new_name_waits_for_memory_that_a_reader_still_holds() {
             thread::yield_now();
         }
         // More than fit without the layers that are being read.
-        (0..3_000).map(|n| engine.intern(&format!("user-{n}"), 0)).collect()
+        (0..3_000).map(|n| place(&engine, &format!("user-{n}"), 0)).collect()
     });
-    assert_eq!(ids.iter().filter(|&&id| id == PrincipalId::OVERFLOW).count(), 0);
+    assert_eq!(ids.iter().filter(|id| id.is_none()).count(), 0);
 }
 
 #[test]
 fn a_large_neighbour_does_not_keep_new_names_out() {
     let engine = engine(builder().max_principals(100).max_memory_bytes(4 << 20));
-    let large = engine.intern("large", 0);
+    let large = &engine.intern("large", 0);
     admitted(&engine, large, 0..600_000, 0);
     assert!(engine.totals(0).memory_bytes > 2 << 20);
     for n in 0..99 {
-        let id = engine.intern(&format!("user-{n}"), 0);
-        assert_ne!(id, PrincipalId::OVERFLOW, "user {n}");
+        let id = &engine.intern(&format!("user-{n}"), 0);
         assert_eq!(engine.track(id, n, 0), Decision::Admitted);
     }
 }
@@ -232,10 +207,9 @@ fn a_large_neighbour_does_not_keep_new_names_out() {
 #[test]
 fn a_memory_full_of_small_principals_still_remembers() {
     let engine = engine(builder().max_principals(6_500).max_memory_bytes(4 << 20));
-    let ids: Vec<_> = (0..6_500).map(|n| engine.intern(&format!("user-{n}"), 0)).collect();
-    let held: Vec<_> = ids.into_iter().filter(|&id| id != PrincipalId::OVERFLOW).collect();
+    let held: Vec<_> = (0..6_500).filter_map(|n| place(&engine, &format!("user-{n}"), 0)).collect();
     assert!((500..6_500).contains(&held.len()), "{} principals", held.len());
-    for (pid, &id) in (0..).zip(&held) {
+    for (pid, id) in (1..).zip(&held) {
         assert_eq!(engine.track(id, pid, 0), Decision::Admitted);
         assert_eq!(engine.track(id, pid, 0), Decision::Known);
     }
@@ -246,8 +220,8 @@ fn a_memory_full_of_small_principals_still_remembers() {
 fn a_quota_far_above_what_is_used_takes_no_memory_from_others() {
     let engine = engine(builder().default_quota(quota(1e9, 1.0)));
     let ids: Vec<_> = (0..12).map(|n| engine.intern(&format!("user-{n}"), 0)).collect();
-    ids.iter().for_each(|&id| assert_eq!(admitted(&engine, id, 0..100, 0), 100));
-    assert!(ids.iter().all(|&id| (0..100).all(|pid| engine.track(id, pid, 1) == Decision::Known)));
+    ids.iter().for_each(|id| assert_eq!(admitted(&engine, id, 0..100, 0), 100));
+    assert!(ids.iter().all(|id| (0..100).all(|pid| engine.track(id, pid, 1) == Decision::Known)));
     assert_eq!(engine.totals(1).evicted_layers, 0);
 }
 
@@ -255,13 +229,12 @@ fn a_quota_far_above_what_is_used_takes_no_memory_from_others() {
 fn many_distinct_principals() {
     let engine = engine(builder().max_principals(1000).max_memory_bytes(4 << 20));
     for n in 0..50_000u64 {
-        let id = engine.intern(&format!("user-{n}"), n);
+        let id = &engine.intern(&format!("user-{n}"), n);
         let decision = engine.track(id, n, n);
-        assert!(matches!(decision, Decision::Admitted | Decision::Known), "{decision:?}");
+        assert_eq!(decision == Decision::Admitted, n < 1000, "{decision:?}");
     }
     let totals = engine.totals(50_000);
-    // 49,000 of them share one filter. P allows 49 wrong answers; 35 are five standard deviations.
-    assert!(totals.stats.known <= 49 + 35, "{} called known wrongly", totals.stats.known);
+    assert_eq!(totals.stats.known, 0);
     assert_eq!(totals.principals, 1000);
     assert_eq!(totals.overflow_interns, 49_000);
     assert!(totals.memory_bytes <= 4 << 20);
@@ -270,7 +243,7 @@ fn many_distinct_principals() {
 #[test]
 fn a_time_that_is_behind_is_the_latest_time() {
     let engine = engine(builder());
-    let alice = engine.intern("alice", 10 * HOUR);
+    let alice = &engine.intern("alice", 10 * HOUR);
     assert_eq!(engine.track(alice, 1, 10 * HOUR), Decision::Admitted);
     assert_eq!(engine.track(alice, 2, 0), Decision::Admitted);
     assert!(engine.contains(alice, 2, 11 * HOUR - 1));
@@ -285,14 +258,14 @@ fn a_time_that_is_behind_is_the_latest_time() {
     assert_eq!(engine.totals(0).time_jumps, 0);
 }
 
-/// A host passes nanoseconds, or the largest number.
+/// A host passes a date in the wrong year, or the highest time that it may.
 #[test]
 fn a_time_more_than_a_year_ahead_is_ignored_and_counted() {
     let engine = engine(builder().default_quota(quota(100.0, 1.0)));
     let now = 1_800_000_000_000;
-    let alice = engine.intern("alice", now);
+    let alice = &engine.intern("alice", now);
     assert_eq!(admitted(&engine, alice, 0..200, now), 100);
-    for (jumps, wrong) in [(1, now * 1_000_000), (2, u64::MAX)] {
+    for (jumps, wrong) in [(1, 2 * now), (2, Engine::MAX_TIME_MS)] {
         assert_eq!(engine.track(alice, 0, wrong), Decision::Known);
         assert_eq!(admitted(&engine, alice, 200..201, wrong), 0);
         assert_eq!(engine.totals(now).time_jumps, 2 * jumps);
@@ -309,14 +282,14 @@ fn a_clock_that_starts_in_1970_stops_neither_expiry_nor_refill() {
     for restores in [false, true] {
         let engine = if restores {
             let before = engine(config());
-            assert_eq!(admitted(&before, before.intern("alice", today), 0..200, today), 100);
+            assert_eq!(admitted(&before, &before.intern("alice", today), 0..200, today), 100);
             Engine::restore(config().build().unwrap(), &before.snapshot(today), 5_000).unwrap().0
         } else {
             let engine = engine(config());
-            assert_eq!(admitted(&engine, engine.intern("alice", 5_000), 0..200, 5_000), 100);
+            assert_eq!(admitted(&engine, &engine.intern("alice", 5_000), 0..200, 5_000), 100);
             engine
         };
-        let alice = engine.intern("alice", 6_000);
+        let alice = &engine.intern("alice", 6_000);
         (6..20).for_each(|second| assert_eq!(engine.track(alice, 0, second * 1000), Decision::Known));
         (0..=60)
             .for_each(|second| assert_eq!(engine.track(alice, 0, today + second * 1000), Decision::Known));
@@ -328,11 +301,11 @@ fn a_clock_that_starts_in_1970_stops_neither_expiry_nor_refill() {
     }
 }
 
-/// The first time that a host passes may be any number.
+/// The first time that a host passes may be the highest that it may pass.
 #[test]
 fn an_engine_that_begins_at_the_end_of_time_goes_on() {
     let engine = engine(builder().default_quota(quota(100.0, 1.0)));
-    let alice = engine.intern("alice", u64::MAX);
+    let alice = &engine.intern("alice", Engine::MAX_TIME_MS);
     assert_eq!(admitted(&engine, alice, 0..200, HOUR), 100);
     (1..=60).for_each(|second| assert_eq!(engine.track(alice, 0, HOUR + second * 1000), Decision::Known));
     assert_eq!(admitted(&engine, alice, 200..400, HOUR + HOUR / 2), 50);
@@ -342,27 +315,14 @@ fn an_engine_that_begins_at_the_end_of_time_goes_on() {
 #[test]
 fn calls_that_only_read_move_no_time() {
     let engine = engine(builder().default_quota(quota(100.0, 1.0)));
-    let alice = engine.intern("alice", HOUR);
+    let alice = &engine.intern("alice", HOUR);
     assert_eq!(admitted(&engine, alice, 0..200, HOUR), 100);
     let ahead = 100 * HOUR;
     assert_eq!(engine.totals(ahead).stats.live_pids, 0);
-    assert_eq!(engine.stats(alice, ahead).map(|stats| stats.tokens), Some(100.0));
-    assert_eq!(engine.wait_ms(alice, 0, ahead), Some(0));
+    assert_eq!(engine.stats(alice, ahead).tokens, 100.0);
+    assert_eq!(engine.wait_ms(alice, 0, ahead), 0);
     assert!(!engine.contains(alice, 0, ahead));
     assert!(!engine.snapshot(ahead).is_empty());
     assert!(engine.contains(alice, 0, HOUR));
     assert_eq!(admitted(&engine, alice, 200..400, HOUR), 0);
-}
-
-#[test]
-fn handles_that_were_never_given_are_stale() {
-    let engine = engine(builder().max_principals(5));
-    let alice = engine.intern("alice", 0);
-    for raw in (0..2000).chain(u32::MAX - 2000..u32::MAX) {
-        let id = PrincipalId::from_raw(raw);
-        if id != alice && id != PrincipalId::OVERFLOW {
-            assert_eq!(engine.track(id, 1, 0), Decision::Stale, "{raw:#x}");
-            assert_eq!(engine.stats(id, 0), None, "{raw:#x}");
-        }
-    }
 }

@@ -2,7 +2,7 @@
 
 use super::{admitted, builder, engine, quota, remember, HOUR};
 use crate::random::Random;
-use tollgate::{Decision, Engine, Limiter, PrincipalId};
+use tollgate::{Decision, Engine, Limiter, Principal};
 
 const MINUTE: u64 = 60_000;
 const TODAY: u64 = 1_800_000_000_000;
@@ -22,7 +22,7 @@ const ORDERS: [(&str, Lateness); 4] = [
 /// A new key comes each second for three hours. At each moment, no more were admitted than the
 /// burst and the rate allow for the time that has really passed, and the first key is still known.
 fn flood_with_late_times(engine: &Engine, lateness: Lateness, most: u64, what: &str) {
-    let alice = engine.intern("alice", TODAY);
+    let alice = &engine.intern("alice", TODAY);
     assert_eq!(engine.track(alice, 0, TODAY), Decision::Admitted);
     let mut random = Random::new(most);
     let mut count = 1;
@@ -60,8 +60,8 @@ fn with_a_monotonic_clock_no_lateness_is_a_correction() {
 /// Alice has spent her quota. Returns what she gets after bob's calls at the given times.
 fn admitted_after(bobs_times: impl Iterator<Item = u64>) -> u64 {
     let engine = engine(builder().default_quota(quota(100.0, 1.0)));
-    let alice = engine.intern("alice", TODAY);
-    let bob = engine.intern("bob", TODAY);
+    let alice = &engine.intern("alice", TODAY);
+    let bob = &engine.intern("bob", TODAY);
     assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
     bobs_times.for_each(|now| _ = engine.track(bob, 1, now));
     assert!(engine.contains(alice, 0, TODAY + 1), "a reader sees her key forgotten");
@@ -90,7 +90,7 @@ fn a_replay_of_old_events_hands_out_no_more_than_the_time_that_it_covers() {
 #[test]
 fn a_pause_after_a_replay_counts_by_the_clock_of_today() {
     let engine = engine(builder().default_quota(quota(100.0, 1.0)));
-    let alice = engine.intern("alice", TODAY);
+    let alice = &engine.intern("alice", TODAY);
     assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
     (0..=6).for_each(|minute| _ = engine.track(alice, 0, TODAY - 24 * HOUR + minute * MINUTE));
     assert_eq!(admitted(&engine, alice, 200..400, TODAY + HOUR / 2), 50);
@@ -101,7 +101,7 @@ fn a_pause_after_a_replay_counts_by_the_clock_of_today() {
 #[test]
 fn stray_times_do_not_keep_the_engine_from_following_a_clock() {
     let engine = engine(builder().default_quota(quota(100.0, 1.0)));
-    let alice = engine.intern("alice", TODAY);
+    let alice = &engine.intern("alice", TODAY);
     assert_eq!(admitted(&engine, alice, 0..200, TODAY + 300 * 24 * HOUR), 100);
     let admit = |second: u64| {
         let now = if second % 30 == 29 { TODAY - HOUR } else { TODAY + second * 1000 };
@@ -116,7 +116,7 @@ fn stray_times_do_not_keep_the_engine_from_following_a_clock() {
 fn a_clock_set_back_stops_neither_expiry_nor_refill() {
     for jitter in [1, 20_000] {
         let engine = engine(builder().default_quota(quota(100.0, 1.0)));
-        let alice = engine.intern("alice", TODAY + 3 * HOUR);
+        let alice = &engine.intern("alice", TODAY + 3 * HOUR);
         assert_eq!(admitted(&engine, alice, 0..200, TODAY + 3 * HOUR), 100);
         let mut random = Random::new(jitter);
         for hour in 0..6 {
@@ -135,11 +135,11 @@ fn a_clock_set_back_stops_neither_expiry_nor_refill() {
 }
 
 /// Alice has had 900 of her 1,000 keys in use for ten minutes, until `TODAY`.
-fn busy_host_under_a_key_limit() -> (Engine, PrincipalId) {
+fn busy_host_under_a_key_limit() -> (Engine, Principal) {
     let engine = engine(builder().default_key_limit(Some(1_000)));
-    let alice = engine.intern("alice", TODAY - 10 * MINUTE);
+    let alice = &engine.intern("alice", TODAY - 10 * MINUTE);
     (0..=10).rev().for_each(|ago| remember(&engine, alice, 0..900, TODAY - ago * MINUTE));
-    (engine, alice)
+    (engine, alice.clone())
 }
 
 #[test]
@@ -148,11 +148,11 @@ fn all_calls_take_a_leap_for_a_pause_at_once() {
     engine.set_key_limit("alice", Some(900), TODAY).unwrap();
     let now = TODAY + 6 * HOUR;
     // The readers come first, so they must foresee what `track` will do.
-    assert_eq!(engine.wait_ms(alice, 0, now), Some(0));
-    assert_eq!(engine.refusal(alice, None, 5_000, now), None);
-    assert!(!engine.contains(alice, 0, now));
-    assert_eq!(engine.stats(alice, now).unwrap().live_pids, 0);
-    assert_eq!(admitted(&engine, alice, 5_000..6_000, now), 900);
+    assert_eq!(engine.wait_ms(&alice, 0, now), 0);
+    assert_eq!(engine.refusal(&alice, None, 5_000, now), None);
+    assert!(!engine.contains(&alice, 0, now));
+    assert_eq!(engine.stats(&alice, now).live_pids, 0);
+    assert_eq!(admitted(&engine, &alice, 5_000..6_000, now), 900);
     assert_eq!(engine.totals(now).time_jumps, 0);
 }
 
@@ -161,11 +161,11 @@ fn keys_from_before_and_just_after_a_pause_stay_for_their_window() {
     for silence in [11 * MINUTE, 34 * MINUTE, 14 * HOUR] {
         let (engine, alice) = busy_host_under_a_key_limit();
         let back = TODAY + silence;
-        assert_eq!(admitted(&engine, alice, 5_000..5_001, back), 1);
+        assert_eq!(admitted(&engine, &alice, 5_000..5_001, back), 1);
         for now in (back..back + 2 * HOUR).step_by(5_000) {
-            let _ = engine.touch(alice, 0, now);
+            let _ = engine.touch(&alice, 0, now);
             for (key, used) in [(1, TODAY), (5_000, back)] {
-                let is_right = if engine.contains(alice, key, now) {
+                let is_right = if engine.contains(&alice, key, now) {
                     now - used < HOUR
                 } else {
                     now - used > 45 * MINUTE
@@ -180,7 +180,7 @@ fn keys_from_before_and_just_after_a_pause_stay_for_their_window() {
 fn one_time_in_the_future_stops_neither_expiry_nor_refill() {
     for ahead in [LATE_BOUND + 1, 61 * MINUTE, 300 * 24 * HOUR] {
         let engine = engine(builder().default_quota(quota(100.0, 1.0)));
-        let alice = engine.intern("alice", TODAY);
+        let alice = &engine.intern("alice", TODAY);
         assert_eq!(admitted(&engine, alice, 0..200, TODAY + ahead), 100);
         let admit =
             |second: u64| admitted(&engine, alice, 1000 + second..1001 + second, TODAY + second * 1000);
@@ -193,7 +193,7 @@ fn one_time_in_the_future_stops_neither_expiry_nor_refill() {
 #[test]
 fn a_monotonic_clock_may_leap_ahead_by_years() {
     let engine = engine(builder().monotonic_clock(true).default_quota(quota(100.0, 1.0)));
-    let alice = engine.intern("alice", HOUR);
+    let alice = &engine.intern("alice", HOUR);
     assert_eq!(admitted(&engine, alice, 0..200, HOUR), 100);
     assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
     assert_eq!(engine.totals(TODAY).time_jumps, 0);
@@ -209,9 +209,9 @@ fn a_monotonic_clock_may_leap_ahead_by_years() {
 fn a_monotonic_clock_may_begin_again_at_a_restore() {
     let config = || builder().monotonic_clock(true).default_quota(quota(100.0, 1.0));
     let before = engine(config());
-    assert_eq!(admitted(&before, before.intern("alice", 50 * HOUR), 0..200, 50 * HOUR), 100);
+    assert_eq!(admitted(&before, &before.intern("alice", 50 * HOUR), 0..200, 50 * HOUR), 100);
     let (engine, _) = Engine::restore(config().build().unwrap(), &before.snapshot(50 * HOUR), 0).unwrap();
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(admitted(&engine, alice, 0..200, 0), 0);
     assert_eq!(admitted(&engine, alice, 200..400, HOUR / 2), 50);
     assert!(!engine.contains(alice, 0, HOUR));

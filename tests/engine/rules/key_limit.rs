@@ -3,17 +3,17 @@
 use super::{admitted, builder, engine, quota, HOUR, PERIOD};
 use crate::random::Random;
 use std::collections::HashMap;
-use tollgate::{Decision, Engine, PrincipalId, Refusal};
+use tollgate::{Decision, Engine, Principal, Refusal};
 
-fn live(engine: &Engine, id: PrincipalId, now: u64) -> u64 {
-    engine.stats(id, now).unwrap().live_pids
+fn live(engine: &Engine, id: &Principal, now: u64) -> u64 {
+    engine.stats(id, now).live_pids
 }
 
 #[test]
 fn a_new_key_is_refused_at_the_limit_and_known_ones_pass() {
     for limit in [0, 1, 63, 64, 65, 1_000] {
         let engine = engine(builder().default_key_limit(Some(limit)));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         assert_eq!(admitted(&engine, alice, 0..2_000, 0), limit);
         // The keys stay in use for a day, and so no room comes.
         for now in (1..=24 * 6).map(|n| n * HOUR / 6) {
@@ -29,14 +29,14 @@ fn a_new_key_is_refused_at_the_limit_and_known_ones_pass() {
 fn a_refused_key_is_told_when_room_comes() {
     for limit in [8, 400] {
         let engine = engine(builder().default_key_limit(Some(limit)).max_throttle_ms(2 * HOUR as u32));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         let quarter = limit / 4;
         for n in 0..4 {
             assert_eq!(admitted(&engine, alice, n * quarter..(n + 1) * quarter, n * PERIOD), quarter);
         }
         let now = 3 * PERIOD + 5;
         let waits = [0, quarter - 1, quarter, limit].map(|ahead| engine.wait_ms(alice, ahead as u32, now));
-        assert_eq!(waits, [PERIOD - 5, PERIOD - 5, 2 * PERIOD - 5, HOUR].map(Some));
+        assert_eq!(waits, [PERIOD - 5, PERIOD - 5, 2 * PERIOD - 5, HOUR]);
         let Decision::Throttled { retry_after_ms } = engine.track(alice, 9_000, now) else {
             panic!("passed")
         };
@@ -50,13 +50,13 @@ fn a_refused_key_is_told_when_room_comes() {
 fn a_limit_changes_while_the_engine_runs_and_a_lower_one_drops_no_key() {
     let engine = engine(builder());
     let [alice, bob] = ["alice", "bob"].map(|name| engine.intern(name, 0));
-    let limits = || [alice, bob].map(|id| engine.key_limit(id));
-    assert_eq!(admitted(&engine, alice, 0..300, 0), 300);
+    let limits = || [&alice, &bob].map(|id| engine.key_limit(id));
+    assert_eq!(admitted(&engine, &alice, 0..300, 0), 300);
     engine.set_default_key_limit(Some(100), 0);
-    assert!((0..300).all(|key| engine.track(alice, key, 0) == Decision::Known));
-    assert_eq!(admitted(&engine, alice, 300..600, 0), 0);
+    assert!((0..300).all(|key| engine.track(&alice, key, 0) == Decision::Known));
+    assert_eq!(admitted(&engine, &alice, 300..600, 0), 0);
     engine.set_key_limit("alice", Some(350), 0).unwrap();
-    assert_eq!([alice, bob].map(|id| admitted(&engine, id, 300..600, 0)), [50, 100]);
+    assert_eq!([&alice, &bob].map(|id| admitted(&engine, id, 300..600, 0)), [50, 100]);
     engine.set_key_limit("bob", None, 0).unwrap();
     assert_eq!(limits(), [Some(350), None]);
     engine.clear_key_limit("bob", 0);
@@ -70,14 +70,14 @@ fn a_limit_changes_while_the_engine_runs_and_a_lower_one_drops_no_key() {
 fn a_new_key_must_pass_the_limit_and_the_quota_and_a_refusal_costs_no_token() {
     let engine = engine(builder().default_quota(quota(100.0, 1.0)));
     engine.set_key_limit("alice", Some(30), 0).unwrap();
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(admitted(&engine, alice, 0..500, 0), 30);
     engine.set_key_limit("alice", Some(400), 0).unwrap();
     assert_eq!(admitted(&engine, alice, 0..500, 0), 70);
     // Each of the two stays when the other is cleared.
     engine.set_quota("alice", quota(50.0, 1.0), 0).unwrap();
     engine.clear_key_limit("alice", 0);
-    assert_eq!(engine.stats(alice, 0).unwrap().quota_per_hour, 50.0);
+    assert_eq!(engine.stats(alice, 0).quota_per_hour, 50.0);
     engine.set_key_limit("alice", Some(400), 0).unwrap();
     engine.clear_quota("alice", 0);
     assert_eq!(engine.key_limit(alice), Some(400));
@@ -95,7 +95,7 @@ fn names_with_a_limit_are_bounded_and_a_cleared_one_makes_room() {
 #[test]
 fn a_principal_that_was_pinned_earlier_revives_no_expired_keys() {
     let engine = engine(builder().default_key_limit(Some(1_000)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(admitted(&engine, alice, 0..1_000, 0), 1_000);
     let mut pinned = engine.pin(alice, HOUR - 1);
     assert_eq!(admitted(&engine, alice, 1_000..2_000, HOUR), 1_000);
@@ -107,11 +107,11 @@ fn a_principal_that_was_pinned_earlier_revives_no_expired_keys() {
 fn a_restored_engine_counts_the_same_keys() {
     let config = || builder().default_key_limit(Some(1_000));
     let before = engine(config());
-    let alice = before.intern("alice", 0);
+    let alice = &before.intern("alice", 0);
     assert_eq!(admitted(&before, alice, 0..600, 0), 600);
     assert_eq!(admitted(&before, alice, 30..900, PERIOD), 300);
     let (engine, _) = Engine::restore(config().build().unwrap(), &before.snapshot(PERIOD), PERIOD).unwrap();
-    assert_eq!(admitted(&engine, engine.intern("alice", PERIOD), 0..2_000, PERIOD), 100);
+    assert_eq!(admitted(&engine, &engine.intern("alice", PERIOD), 0..2_000, PERIOD), 100);
 }
 
 #[test]
@@ -119,26 +119,26 @@ fn a_names_own_limit_holds_beyond_max_principals_also_after_a_restore() {
     let config = || builder().max_principals(2).default_key_limit(Some(1));
     let engine = engine(config());
     engine.set_key_limit("early", Some(3), 0).unwrap();
-    let [_, _, third] = ["a", "b", "c"].map(|name| engine.intern(name, 0));
-    assert_eq!(third, PrincipalId::OVERFLOW);
+    assert_eq!(["a", "b", "c"].map(|name| super::place(&engine, name, 0).is_some()), [true, true, false]);
+    let third = engine.intern("c", 0);
     engine.set_key_limit("late", Some(100), 0).unwrap();
     let [early, late] = ["early", "late"].map(|name| engine.intern(name, 0));
-    assert_eq!([early, late, third].map(|id| admitted(&engine, id, 0..200, 0)), [3, 100, 1]);
-    assert_eq!(admitted(&engine, late, 0..10, 0), 0);
-    assert_eq!([late, third].map(|id| engine.stats(id, 0).unwrap().known), [10, 0]);
-    assert_eq!(engine.refusal(third, None, 7, 0), Some(Refusal::Overflow));
+    assert_eq!([&early, &late, &third].map(|id| admitted(&engine, id, 0..200, 0)), [3, 100, 0]);
+    assert_eq!(admitted(&engine, &late, 0..10, 0), 0);
+    assert_eq!([&late, &third].map(|id| engine.stats(id, 0).known), [10, 0]);
+    assert_eq!(engine.refusal(&third, None, 7, 0), Some(Refusal::Overflow));
 
     let (after, restored) = Engine::restore(config().build().unwrap(), &engine.snapshot(0), 0).unwrap();
     assert_eq!((restored.principals, restored.principals_left_out), (4, 0));
-    assert_eq!(live(&after, after.intern("late", 0), 0), 100);
+    assert_eq!(live(&after, &after.intern("late", 0), 0), 100);
     assert_eq!(engine.sweep(HOUR).principals, 4);
-    assert_eq!(engine.track(late, 0, HOUR), Decision::Stale);
+    assert_eq!(engine.track(&late, 0, HOUR), Decision::Admitted);
 }
 
 #[test]
 fn a_refusal_names_the_limit_with_the_longer_wait() {
     let engine = engine(builder().default_quota(quota(2.0, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let reason = |key| engine.refusal(alice, None, key, 0);
     assert_eq!(reason(9), None);
     assert_eq!(admitted(&engine, alice, 0..5, 0), 2);
@@ -151,7 +151,7 @@ fn a_refusal_names_the_limit_with_the_longer_wait() {
 fn a_key_that_ends_makes_room_at_once() {
     for limit in [2, 1_000] {
         let engine = engine(builder().default_key_limit(Some(limit)));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         assert_eq!(admitted(&engine, alice, 0..limit, 0), limit);
         // Far more logins within one period than a page has words.
         for oldest in 0..5_000 {
@@ -159,7 +159,7 @@ fn a_key_that_ends_makes_room_at_once() {
             assert_eq!(admitted(&engine, alice, oldest + limit..oldest + limit + 2, 0), 1);
             assert!(matches!(engine.track(alice, oldest, 0), Decision::Throttled { .. }));
         }
-        assert!(engine.stats(alice, 0).unwrap().bytes < 16_000);
+        assert!(engine.stats(alice, 0).bytes < 16_000);
         assert!(engine.forget(alice, 5_000, 0));
         assert_eq!([0; 2].map(|_| engine.track(alice, 5_000, 0)), [Decision::Admitted, Decision::Known]);
     }
@@ -168,7 +168,7 @@ fn a_key_that_ends_makes_room_at_once() {
 #[test]
 fn a_key_in_a_bloom_filter_does_not_end_and_the_call_says_so() {
     let engine = engine(builder());
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(admitted(&engine, alice, 0..100, 0), 100);
     assert!(!engine.forget(alice, 99, 0) && engine.contains(alice, 99, 0));
     assert_eq!(live(&engine, alice, 0), 100);
@@ -179,7 +179,7 @@ fn a_key_in_a_bloom_filter_does_not_end_and_the_call_says_so() {
 fn a_noisy_source_leaves_room_once_it_is_not_alone() {
     for quota in [None, quota(10_000.0, 1.0), quota(10_000.0, 0.05)] {
         let engine = engine(builder().default_key_limit(Some(500)).default_quota(quota));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         let mut flood = 1 << 40..;
         let mut quiet_ones_refused = 0;
         for minute in 0..240 {
@@ -213,7 +213,7 @@ fn the_count_stays_between_the_keys_of_three_periods_and_those_of_four() {
     const STEP: u64 = 5 * 60_000;
     for limit in [40, 1_000, 5_000] {
         let engine = engine(builder().default_key_limit(Some(limit)));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         let mut model = ExactModel::default();
         let mut random = Random::new(limit);
         let mut steps_with_refusals = 0;

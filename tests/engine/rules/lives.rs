@@ -6,7 +6,7 @@
 use super::{builder, engine, HOUR, PERIOD};
 use crate::random::Random;
 use std::collections::HashMap;
-use tollgate::{Decision, Engine, PrincipalId, Refusal};
+use tollgate::{Decision, Engine, Principal, Refusal};
 
 const MEBIBYTE: u64 = 1 << 20;
 
@@ -14,7 +14,7 @@ struct Life {
     seed: u64,
     random: Random,
     engine: Engine,
-    alice: PrincipalId,
+    alice: Principal,
     now: u64,
     limit: Option<u64>,
     /// When each key last passed. The engine must know a key for three periods, and may for four.
@@ -39,7 +39,7 @@ impl Life {
     }
 
     fn live(&self) -> u64 {
-        self.engine.stats(self.alice, self.now).unwrap().live_pids
+        self.engine.stats(&self.alice, self.now).live_pids
     }
 
     fn passed_within(&self, span: u64) -> u64 {
@@ -65,12 +65,12 @@ impl Life {
     }
 
     fn passes(&mut self, key: u64) -> bool {
-        self.check(key, self.engine.track(self.alice, key, self.now))
+        self.check(key, self.engine.track(&self.alice, key, self.now))
     }
 
     fn bring_many(&mut self, keys: &[u64]) {
-        let mut decisions = vec![Decision::Stale; keys.len()];
-        self.engine.track_many(self.alice, keys, self.now, &mut decisions);
+        let mut decisions = vec![Decision::Throttled { retry_after_ms: 0 }; keys.len()];
+        self.engine.track_many(&self.alice, keys, self.now, &mut decisions);
         keys.iter().zip(decisions).for_each(|(&key, decision)| _ = self.check(key, decision));
     }
 
@@ -83,7 +83,7 @@ impl Life {
 
     /// Ends a key, and brings one that never came. That one must get the place.
     fn log_out_and_in(&mut self, key: u64) {
-        if !self.engine.forget(self.alice, key, self.now) {
+        if !self.engine.forget(&self.alice, key, self.now) {
             return;
         }
         assert!(self.passed_ms.remove(&key).is_some(), "seed {}: {key} was not active", self.seed);
@@ -162,8 +162,13 @@ fn a_login_after_a_logout_passes_in_a_full_memory() {
         let bobs_keys: Vec<_> = (0..150_000).collect();
         for step in 0..8 {
             life.now += life.random.below(PERIOD);
-            let bob = life.engine.intern("bob", life.now);
-            life.engine.track_many(bob, &bobs_keys, life.now, &mut vec![Decision::Stale; bobs_keys.len()]);
+            let bob = &life.engine.intern("bob", life.now);
+            life.engine.track_many(
+                bob,
+                &bobs_keys,
+                life.now,
+                &mut vec![Decision::Throttled { retry_after_ms: 0 }; bobs_keys.len()],
+            );
             assert_eq!(life.engine.refusal(bob, None, u64::MAX, life.now), Some(Refusal::Memory));
             if step % 5 == 0 {
                 // A long name takes what is too little for a page of bob's.

@@ -1,18 +1,18 @@
 //! What is remembered, for how long, and what the statistics say about it.
 
 use super::{admitted, builder, engine, quota, remember, HOUR, PERIOD};
-use tollgate::{Decision, PrincipalId, Touch};
+use tollgate::{Decision, Touch};
 
 #[test]
 fn new_is_admitted_then_known_and_over_quota_is_throttled_and_not_remembered() {
     let engine = engine(builder().default_quota(quota(2.0, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(engine.track(alice, 1, 0), Decision::Admitted);
     assert_eq!(engine.track(alice, 1, 0), Decision::Known);
     assert_eq!(engine.track(alice, 2, 0), Decision::Admitted);
     assert!(matches!(engine.track(alice, 3, 0), Decision::Throttled { .. }));
     assert!(!engine.contains(alice, 3, 0));
-    let stats = engine.stats(alice, 0).unwrap();
+    let stats = engine.stats(alice, 0);
     assert_eq!((stats.known, stats.admitted, stats.throttled), (1, 2, 1));
     // Nothing was charged: one token comes in half an hour, and it is pid 3's.
     assert_eq!(engine.track(alice, 3, HOUR / 2), Decision::Admitted);
@@ -21,7 +21,7 @@ fn new_is_admitted_then_known_and_over_quota_is_throttled_and_not_remembered() {
 #[test]
 fn contains_and_touch_admit_nobody() {
     let engine = engine(builder());
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert!(!engine.contains(alice, 1, 0));
     assert_eq!(engine.touch(alice, 1, 0), Touch::New);
     assert!(!engine.contains(alice, 1, 0));
@@ -33,12 +33,12 @@ fn contains_and_touch_admit_nobody() {
 #[test]
 fn remember_charges_nothing() {
     let engine = engine(builder().default_quota(quota(1.0, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     for pid in 0..1000 {
         assert_eq!(engine.remember(alice, pid, 0), Decision::Known);
     }
     assert!((0..1000).all(|pid| engine.track(alice, pid, 1) == Decision::Known));
-    assert_eq!(engine.stats(alice, 1).unwrap().tokens, 1.0);
+    assert_eq!(engine.stats(alice, 1).tokens, 1.0);
 }
 
 /// Ten IDs fit into the exact set, 1,000 need layers.
@@ -47,7 +47,7 @@ fn known_to_the_bound_and_forgotten_after_the_window() {
     for pids in [10, 1000] {
         for recorded in [0, 1, PERIOD - 1, PERIOD, PERIOD + 7] {
             let engine = engine(builder().false_positive_rate(1e-6));
-            let alice = engine.intern("alice", 0);
+            let alice = &engine.intern("alice", 0);
             // Older IDs open a layer, so that these come in the middle of its period.
             assert_eq!(admitted(&engine, alice, 5000..5000 + pids, 0), pids);
             assert_eq!(admitted(&engine, alice, 0..pids, recorded), pids);
@@ -65,50 +65,50 @@ fn known_to_the_bound_and_forgotten_after_the_window() {
 fn an_id_that_keeps_coming_is_never_forgotten_and_never_charged_again() {
     for others in [0, 2000] {
         let engine = engine(builder().default_quota(quota(10_000.0, 1.0)));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         assert_eq!(admitted(&engine, alice, 1000..1000 + others, 0), others);
         assert_eq!(engine.track(alice, 1, 0), Decision::Admitted);
         for step in 1..2000u64 {
             // Every 44 minutes, just within W(L-1)/L, for two months.
             assert_eq!(engine.track(alice, 1, step * 44 * 60_000), Decision::Known, "step {step}");
         }
-        assert_eq!(engine.stats(alice, u64::MAX).unwrap().admitted, 1 + others);
+        assert_eq!(engine.stats(alice, u64::MAX).admitted, 1 + others);
     }
 }
 
 #[test]
 fn a_hit_in_the_last_period_writes_nothing() {
     let engine = engine(builder());
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(engine.track(alice, 1, 0), Decision::Admitted);
     (0..PERIOD).step_by(1000).for_each(|now| assert_eq!(engine.track(alice, 1, now), Decision::Known));
-    assert_eq!(engine.stats(alice, PERIOD - 1).unwrap().re_recorded, 0);
+    assert_eq!(engine.stats(alice, PERIOD - 1).re_recorded, 0);
     assert_eq!(engine.track(alice, 1, PERIOD), Decision::Known);
-    assert_eq!(engine.stats(alice, PERIOD).unwrap().re_recorded, 1);
+    assert_eq!(engine.stats(alice, PERIOD).re_recorded, 1);
 }
 
 #[test]
 fn ghost_hits_count_what_was_forgotten_too_soon() {
     for pids in [20, 500] {
         let engine = engine(builder().window_ms(45 * 60_000).false_positive_rate(1e-6));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         admitted(&engine, alice, 0..pids, 0);
         // Back after 50 minutes: expired for 5, a period is 11.25.
         assert_eq!(admitted(&engine, alice, 0..pids, 50 * 60_000), pids);
-        assert_eq!(engine.stats(alice, 0).unwrap().ghost_hits, pids);
+        assert_eq!(engine.stats(alice, 0).ghost_hits, pids);
         // Back after two hours: gone for longer than a period, no ghost hit.
         assert_eq!(admitted(&engine, alice, 0..pids, 170 * 60_000), pids);
-        assert_eq!(engine.stats(alice, 0).unwrap().ghost_hits, pids);
+        assert_eq!(engine.stats(alice, 0).ghost_hits, pids);
     }
 }
 
 #[test]
 fn stats_add_up() {
     let engine = engine(builder().default_quota(quota(1000.0, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     admitted(&engine, alice, 0..1200, 0);
     (0..100).for_each(|pid| assert_ne!(engine.track(alice, pid, 1), Decision::Admitted));
-    let stats = engine.stats(alice, 1).unwrap();
+    let stats = engine.stats(alice, 1);
     assert_eq!(stats.admitted + stats.known + stats.throttled, 1300);
     assert!(stats.admitted >= 998 && stats.throttled >= 198);
     assert!((995..=1000).contains(&stats.live_pids));
@@ -139,7 +139,7 @@ fn each_outcome_has_its_counter() {
             totals.evicted_layers,
         ]
     };
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(counted(0), [0, 0, 0, 0, 0, 0, 0]);
     assert_eq!(engine.track(alice, 1, 0), Decision::Admitted);
     assert_eq!(counted(0), [0, 1, 0, 0, 0, 0, 0]);
@@ -155,14 +155,13 @@ fn each_outcome_has_its_counter() {
     assert_eq!(engine.track(alice, 2, HOUR), Decision::Admitted);
     assert_eq!(counted(HOUR), [2, 3, 1, 1, 1, 0, 0]);
     // No room for a second name.
-    assert_eq!(engine.intern("bob", HOUR), PrincipalId::OVERFLOW);
+    assert_eq!(super::place(&engine, "bob", HOUR), None);
     assert_eq!(counted(HOUR), [2, 3, 1, 1, 1, 1, 0]);
-    // After one more window the handle is stale, and the call is not counted.
+    // After one more window the principal is dropped, and its counts stay.
     assert_eq!(engine.sweep(3 * HOUR).principals, 1);
-    assert_eq!(engine.track(alice, 1, 3 * HOUR), Decision::Stale);
     assert_eq!(counted(3 * HOUR), [2, 3, 1, 1, 1, 1, 0]);
     // More IDs than a mebibyte holds. Those that `remember` takes in count as recorded again.
-    let alice = engine.intern("alice", 3 * HOUR);
+    let alice = &engine.intern("alice", 3 * HOUR);
     remember(&engine, alice, 0..400_000, 3 * HOUR);
     let [known, admitted, throttled, recorded, ghost_hits, overflows, evicted] = counted(3 * HOUR);
     assert_eq!([known, admitted, throttled, ghost_hits, overflows], [2, 3, 1, 1, 1]);
@@ -172,7 +171,7 @@ fn each_outcome_has_its_counter() {
 #[test]
 fn an_id_is_known_after_ten_idle_minutes_and_new_after_a_window() {
     let engine = engine(builder().default_quota(quota(10.0, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(engine.track(alice, 1, 0), Decision::Admitted);
     assert_eq!(engine.track(alice, 1, 10), Decision::Known);
     assert_eq!(engine.track(alice, 1, 600_000), Decision::Known);
@@ -183,7 +182,7 @@ fn an_id_is_known_after_ten_idle_minutes_and_new_after_a_window() {
 #[test]
 fn one_id_on_twelve_partitions_is_one_id() {
     let engine = engine(builder().default_quota(quota(1.0, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let known = (0..12).filter(|_| engine.track(alice, 77, 0) == Decision::Known).count();
     assert_eq!(known, 11);
 }
@@ -194,7 +193,7 @@ fn returning(window_min: u64, layers: u32, every_min: u64) -> (u64, u64) {
     const PIDS: u64 = 600;
     let minute = 60_000;
     let engine = engine(builder().window_ms(window_min * minute).layers(layers).false_positive_rate(1e-6));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let period = engine.config().layer_period_ms();
     let mut swept = 0;
     for round in 0..24 * 60 / every_min {
@@ -204,10 +203,10 @@ fn returning(window_min: u64, layers: u32, every_min: u64) -> (u64, u64) {
                 engine.sweep(now);
                 swept = now;
             }
-            assert_ne!(engine.track(alice, pid, now), Decision::Stale);
+            _ = engine.track(alice, pid, now);
         }
     }
-    let stats = engine.stats(alice, 0).unwrap();
+    let stats = engine.stats(alice, 0);
     (stats.ghost_hits, stats.admitted - PIDS)
 }
 

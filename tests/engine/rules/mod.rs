@@ -7,6 +7,7 @@ mod key_limit;
 mod lives;
 mod many;
 mod memory;
+mod principals;
 mod quota;
 mod racing;
 mod scale;
@@ -15,7 +16,7 @@ mod sources;
 
 use crate::binomial::most_wrong;
 use crate::in_step::InStep;
-use tollgate::{Config, ConfigBuilder, Decision, Engine, PrincipalId, Quota};
+use tollgate::{Config, ConfigBuilder, Decision, Engine, Principal, Quota};
 
 const HOUR: u64 = 3_600_000;
 
@@ -33,10 +34,20 @@ fn quota(per_hour: f64, burst: f64) -> Option<Quota> {
     Some(Quota::per_hour(per_hour, burst).unwrap())
 }
 
-fn admitted(engine: &Engine, id: PrincipalId, pids: std::ops::Range<u64>, now: u64) -> u64 {
+fn admitted(engine: &Engine, id: &Principal, pids: std::ops::Range<u64>, now: u64) -> u64 {
     pids.filter(|&pid| engine.track(id, pid, now) == Decision::Admitted).count() as u64
 }
 
-fn remember(engine: &Engine, id: PrincipalId, pids: std::ops::Range<u64>, now: u64) {
+fn has_place(engine: &Engine, principal: &Principal) -> bool {
+    engine.stats(principal, 0).bytes > 0
+}
+
+/// Brings the key 0 of a name, and returns the principal if it has a place.
+fn place(engine: &Engine, name: &str, now: u64) -> Option<Principal> {
+    let principal = engine.intern(name, now);
+    (engine.remember(&principal, 0, now) == Decision::Known).then_some(principal)
+}
+
+fn remember(engine: &Engine, id: &Principal, pids: std::ops::Range<u64>, now: u64) {
     pids.for_each(|pid| assert_eq!(engine.remember(id, pid, now), Decision::Known));
 }

@@ -1,11 +1,11 @@
 //! Threads that race: an id is admitted once, and sweeps and new quotas lose nothing. `make tsan`
 //! runs these under ThreadSanitizer.
 
-use super::{admitted, builder, engine, most_wrong, quota, InStep};
-use std::sync::atomic::{AtomicU32, AtomicU64, Ordering::SeqCst};
+use super::{admitted, builder, engine, most_wrong, place, quota, InStep};
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::Arc;
 use std::time::Duration;
-use tollgate::{Decision, LayeredBloomFilter, PrincipalId, Touch};
+use tollgate::{Decision, LayeredBloomFilter, Touch};
 
 /// Guava counted 10,892 new keys here. Repeats until the threads are seen to race: on a loaded
 /// machine a round may pass without.
@@ -22,7 +22,7 @@ fn race_for_ten_thousand_ids() -> u64 {
     const THREADS: u64 = 3;
     const PIDS: u64 = 10_000;
     let engine = engine(builder().false_positive_rate(1e-6));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let (contended, admitted) = (AtomicU64::new(0), AtomicU64::new(0));
     let together = InStep::new(THREADS);
     let race = || {
@@ -44,7 +44,7 @@ fn race_for_ten_thousand_ids() -> u64 {
     // At most one of 10,000 IDs is expected to be called known wrongly in a hundred runs.
     let admitted = admitted.into_inner();
     assert!((PIDS - 2..=PIDS).contains(&admitted), "{admitted}");
-    assert_eq!(engine.stats(alice, 0).unwrap().admitted, admitted);
+    assert_eq!(engine.stats(alice, 0).admitted, admitted);
     contended.into_inner()
 }
 
@@ -53,7 +53,7 @@ fn exactly_once_and_one_charge_across_rotation() {
     const THREADS: u64 = 4;
     const PIDS: u64 = 4_000;
     let engine = engine(builder().window_ms(4000).false_positive_rate(1e-6).default_quota(quota(1e9, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     // Beyond the small set, so that layers rotate.
     assert_eq!(admitted(&engine, alice, 1_000_000..1_000_200, 0), 200);
     let clock = AtomicU64::new(1);
@@ -76,7 +76,7 @@ fn exactly_once_and_one_charge_across_rotation() {
         threads.into_iter().map(|thread| thread.join().unwrap()).sum()
     });
     assert!((PIDS - 2..=PIDS).contains(&admitted), "{admitted}");
-    let stats = engine.stats(alice, 0).unwrap();
+    let stats = engine.stats(alice, 0);
     assert_eq!(stats.admitted, 200 + admitted);
     assert!(stats.layers >= 3, "no rotation happened: {} layers", stats.layers);
 }
@@ -88,11 +88,11 @@ fn racing_calls_with_many_keys_admit_each_once_and_no_more_than_the_quota() {
     const CALLS: u64 = 400;
     const TOKENS: usize = 30_011;
     let engine = engine(builder().false_positive_rate(1e-6).default_quota(quota(TOKENS as f64, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let together = InStep::new(THREADS);
     let race = |thread: u64| {
         let mut admitted = Vec::new();
-        let mut decisions = [Decision::Stale; 150];
+        let mut decisions = [Decision::Throttled { retry_after_ms: 0 }; 150];
         for call in 0..CALLS {
             let keys: Vec<_> = (call * 100 + thread * 20..).take(decisions.len()).collect();
             together.wait(call);
@@ -111,7 +111,7 @@ fn racing_calls_with_many_keys_admit_each_once_and_no_more_than_the_quota() {
     });
     assert_eq!(admitted.len(), TOKENS);
     assert_eq!(admitted.into_iter().collect::<std::collections::HashSet<_>>().len(), TOKENS);
-    assert_eq!(engine.stats(alice, 0).unwrap().admitted, TOKENS as u64);
+    assert_eq!(engine.stats(alice, 0).admitted, TOKENS as u64);
 }
 
 /// Each period, one thread keeps the active keys alive, which moves them to the newest layer. Two
@@ -121,7 +121,7 @@ fn racing_threads_never_admit_more_than_the_key_limit() {
     const ROUNDS: u64 = 60;
     const ROOM: u64 = 25;
     let engine = engine(builder().window_ms(4000).false_positive_rate(1e-6));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let mut active = Vec::new();
     for round in 0..ROUNDS {
         let now = round * 1000;
@@ -149,7 +149,7 @@ fn no_key_of_a_table_is_lost_or_revived_by_racing_threads() {
     const THREADS: u64 = 4;
     const KEYS: u64 = 2_000;
     let engine = engine(builder().window_ms(4000).default_key_limit(Some(1_000_000)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     for round in 1..=8 {
         let now = round * 1000;
         let work = |thread: u64| {
@@ -168,14 +168,14 @@ fn no_key_of_a_table_is_lost_or_revived_by_racing_threads() {
             running.into_iter().for_each(|thread| thread.join().unwrap());
         });
         // By then, only the keys that this round has recorded are left.
-        let live = engine.stats(alice, now + 3999).unwrap().live_pids;
+        let live = engine.stats(alice, now + 3999).live_pids;
         assert_eq!(live, THREADS * round * KEYS * 9 / 10);
         assert!((0..round * KEYS).all(|key| engine.contains(alice, key, now + 3999) == (key % 10 != 0)));
     }
 }
 
-/// Interning races with sweeps while the clock jumps past the window each time. No name may end
-/// with a dead handle.
+/// First keys race with sweeps while the clock jumps past the window each time. No name may be
+/// left without a place.
 #[test]
 fn a_name_interned_while_time_jumps_can_be_used() {
     let engine = engine(builder().window_ms(1000).max_principals(8));
@@ -185,7 +185,7 @@ fn a_name_interned_while_time_jumps_can_be_used() {
             .map(|_| {
                 scope.spawn(|| {
                     (0..60_000).for_each(|n| {
-                        engine.intern(["x", "y", "z"][n % 3], clock.load(SeqCst));
+                        place(&engine, ["x", "y", "z"][n % 3], clock.load(SeqCst));
                     });
                 })
             })
@@ -196,7 +196,7 @@ fn a_name_interned_while_time_jumps_can_be_used() {
     });
     let now = clock.into_inner() + 5000;
     for name in ["x", "y", "z"] {
-        assert_eq!(engine.track(engine.intern(name, now), 1, now), Decision::Admitted, "{name}");
+        assert_eq!(engine.track(&engine.intern(name, now), 1, now), Decision::Admitted, "{name}");
     }
     assert_eq!(engine.totals(now).principals, 3);
 }
@@ -213,18 +213,13 @@ fn sweeping_loses_no_admitted_id() {
     let goes_on = |n: &u64| *n < 20_000 || dropped.load(SeqCst) == 0;
     let work = |worker: u64| {
         let name = format!("user-{}", worker % 2);
-        let (mut id, mut forgotten) = (engine.intern(&name, clock.load(SeqCst)), 0);
+        let (id, mut forgotten) = (&engine.intern(&name, clock.load(SeqCst)), 0);
         for n in (0..20_000_000u64).take_while(goes_on) {
             let pid = worker << 32 | n;
             // Every 50th call comes a window later, so that sweeps find the principal idle.
             let step = if n % 50 == 0 { 1000 } else { 1 };
             let now = clock.fetch_add(step, SeqCst) + step;
-            let decision = loop {
-                match engine.track(id, pid, now) {
-                    Decision::Stale => id = engine.intern(&name, now),
-                    other => break other,
-                }
-            };
+            let decision = engine.track(id, pid, now);
             // Other workers may have moved time by up to a window by now. Then nothing can be said.
             let known = engine.contains(id, pid, now);
             forgotten +=
@@ -252,13 +247,13 @@ fn sweeping_loses_no_admitted_id() {
 fn an_id_that_nobody_admitted_is_not_known_while_its_principal_is_dropped() {
     const ROUNDS: u64 = 20_000;
     let engine = engine(builder().window_ms(1000).max_principals(2));
-    let handle = AtomicU32::new(0);
+    let alice = &engine.intern("alice", 0);
     // How often the two threads were told Known and Admitted, for each of the last rounds.
     let said: [[AtomicU64; 2]; 4] = Default::default();
     let (known_of_nothing, together) = (AtomicU64::new(0), InStep::new(3));
     let sweep = || {
         for round in 0..ROUNDS {
-            handle.store(engine.intern("alice", round * 2000).raw(), SeqCst);
+            assert_eq!(engine.remember(alice, u64::MAX, round * 2000), Decision::Known);
             together.wait(2 * round);
             engine.sweep((round + 1) * 2000);
             together.wait(2 * round + 1);
@@ -270,7 +265,6 @@ fn an_id_that_nobody_admitted_is_not_known_while_its_principal_is_dropped() {
     let track = |thread: u64| {
         for round in 0..ROUNDS {
             together.wait(2 * round);
-            let alice = PrincipalId::from_raw(handle.load(SeqCst));
             (0..(round * 7 + thread * 13) % 300).for_each(|_| std::hint::spin_loop());
             let [known, admitted] = &said[round as usize % 4];
             match engine.track(alice, round, round * 2000) {
@@ -301,7 +295,7 @@ fn a_quota_set_while_its_name_is_interned_holds() {
         scope.spawn(|| {
             for (step, name) in (0..).zip(&names) {
                 together.wait(step);
-                engine.intern(name, 0);
+                place(&engine, name, 0);
             }
         });
         scope.spawn(|| {
@@ -313,7 +307,7 @@ fn a_quota_set_while_its_name_is_interned_holds() {
         });
     });
     for name in &names {
-        let stats = engine.stats(engine.intern(name, 0), 0).unwrap();
+        let stats = engine.stats(&engine.intern(name, 0), 0);
         assert_eq!(stats.quota_per_hour, 77.0, "{name}");
     }
 }

@@ -1,7 +1,7 @@
 //! A million IDs of one principal, and a million principals.
 
-use super::{admitted, builder, engine, most_wrong, remember, HOUR, PERIOD};
-use tollgate::{Config, Decision, Engine, PrincipalId};
+use super::{admitted, builder, engine, remember, HOUR, PERIOD};
+use tollgate::{Config, Decision, Engine};
 
 const MILLION: u64 = 1_000_000;
 
@@ -9,11 +9,11 @@ const MILLION: u64 = 1_000_000;
 /// once a period, and `burst` more that come once at the start. Each period is checked.
 fn bytes_two_windows_after(burst: u64) -> u64 {
     let engine = engine(builder());
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(admitted(&engine, alice, 0..100, 0), 100);
-    let start = engine.stats(alice, 0).unwrap();
+    let start = engine.stats(alice, 0);
     remember(&engine, alice, 1000..1000 + burst, 1000);
-    let peak = engine.stats(alice, 1000).unwrap();
+    let peak = engine.stats(alice, 1000);
     // Without a quota the first layer has room for one id.
     let most = 4.0 + ((100 + burst) as f64).log2() + 1.0;
     assert!(peak.layers as f64 <= most, "{} layers, {most} allowed", peak.layers);
@@ -25,10 +25,10 @@ fn bytes_two_windows_after(burst: u64) -> u64 {
         let now = step * PERIOD;
         (0..100).for_each(|pid| assert_eq!(engine.track(alice, pid, now), Decision::Known));
         engine.sweep(now);
-        let stats = engine.stats(alice, now).unwrap();
+        let stats = engine.stats(alice, now);
         assert!(stats.layers as f64 <= most, "{} layers at step {step}", stats.layers);
     }
-    let (after, totals) = (engine.stats(alice, 8 * PERIOD).unwrap(), engine.totals(8 * PERIOD));
+    let (after, totals) = (engine.stats(alice, 8 * PERIOD), engine.totals(8 * PERIOD));
     assert_eq!((after.live_pids, totals.evicted_layers), (100, 0));
     if burst > 0 {
         assert!(peak.bytes > 1000 * start.bytes, "{} to {} bytes", start.bytes, peak.bytes);
@@ -42,28 +42,24 @@ fn two_windows_after_a_burst_of_a_million_memory_is_that_of_the_new_load() {
     assert_eq!(bytes_two_windows_after(MILLION), bytes_two_windows_after(0));
 }
 
-/// Each principal has one id and asks for it twice. The overflow principal's filter may call some
-/// known wrongly.
+/// Each principal has one id and asks for it twice, if it has a place.
 fn a_million_principals(config: Config) -> Engine {
     let engine = Engine::new(config);
     let limit = engine.config().max_memory_bytes();
-    let mut wrong = 0;
     for n in 0..MILLION {
-        let id = engine.intern(&format!("user-{n}"), 0);
+        let id = &engine.intern(&format!("user-{n}"), 0);
         match engine.track(id, n, 0) {
-            Decision::Admitted => {}
-            Decision::Known => wrong += u64::from(id == PrincipalId::OVERFLOW),
-            other => panic!("principal {n}: {other:?}"),
+            Decision::Admitted => assert_eq!(engine.track(id, n, 0), Decision::Known, "principal {n}"),
+            Decision::Known => panic!("principal {n} knows a key that it has never brought"),
+            Decision::Throttled { .. } => {}
         }
-        assert_eq!(engine.track(id, n, 0), Decision::Known, "principal {n}");
         if n % (MILLION / 20) == 0 {
             assert!(engine.totals(0).memory_bytes <= limit);
         }
     }
     let totals = engine.totals(0);
     assert!(totals.memory_bytes <= limit);
-    assert_eq!((totals.stats.admitted, totals.stats.known), (MILLION - wrong, MILLION + wrong));
-    assert!(wrong <= most_wrong(totals.overflow_interns, 0.001), "{wrong} called known wrongly");
+    assert_eq!((totals.stats.admitted, totals.stats.known), (totals.principals, totals.principals));
     assert_eq!(totals.principals + totals.overflow_interns, MILLION);
     assert_eq!(totals.evicted_layers, 0);
     engine
@@ -74,8 +70,7 @@ fn a_million_principals_at_the_default_limits() {
     let engine = a_million_principals(builder().build().unwrap());
     let totals = engine.totals(0);
     assert_eq!((totals.principals, totals.overflow_interns), (10_000, 990_000));
-    // After a window the ten thousand are gone, and one period later the recently expired keys of
-    // the overflow principal.
+    // After a window the ten thousand are gone.
     engine.sweep(HOUR + PERIOD);
     let after = engine.totals(HOUR + PERIOD);
     assert_eq!((after.principals, after.stats.layers, after.stats.live_pids), (0, 0, 0));

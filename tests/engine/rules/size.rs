@@ -8,7 +8,7 @@ use tollgate::Decision;
 #[test]
 fn many_long_lived_ids_under_a_small_quota() {
     let engine = engine(builder().default_quota(quota(100.0, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     remember(&engine, alice, 0..10_000, 0);
     let peak_over_start: f64 = 10_000.0 / 25.0;
     let most = 4.0 + peak_over_start.log2() + 1.0;
@@ -17,7 +17,7 @@ fn many_long_lived_ids_under_a_small_quota() {
         let now = minute * 60_000;
         assert!((0..10_000).step_by(7).all(|pid| engine.track(alice, pid, now) == Decision::Known));
         (0..10_000).for_each(|pid| assert_eq!(engine.track(alice, pid, now), Decision::Known));
-        let stats = engine.stats(alice, now).unwrap();
+        let stats = engine.stats(alice, now);
         assert!(stats.layers as f64 <= most, "{} layers at minute {minute}", stats.layers);
         assert!((9_900..=10_100).contains(&stats.live_pids), "{} live", stats.live_pids);
         if minute >= 120 {
@@ -28,18 +28,18 @@ fn many_long_lived_ids_under_a_small_quota() {
         }
     }
     assert!(settled.is_some());
-    assert_eq!(engine.stats(alice, 600 * 60_000).unwrap().throttled, 0);
+    assert_eq!(engine.stats(alice, 600 * 60_000).throttled, 0);
 }
 
 #[test]
 fn a_burst_grows_the_layers_and_two_windows_later_the_memory_is_small_again() {
     let engine = engine(builder());
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(admitted(&engine, alice, 0..100, 0), 100);
-    let quiet = engine.stats(alice, 0).unwrap().bytes;
+    let quiet = engine.stats(alice, 0).bytes;
     let wrong = 21_376 - admitted(&engine, alice, 1000..22_376, 1000);
     assert!(wrong <= 22 + 5 * 5, "{wrong} called known wrongly"); // P and five standard deviations
-    let burst = engine.stats(alice, 1000).unwrap();
+    let burst = engine.stats(alice, 1000);
     let most = 4.0 + (21_476.0f64).log2() + 1.0;
     assert!(burst.layers as f64 <= most && burst.bytes > 10 * quiet);
     for step in 1..=8u64 {
@@ -47,7 +47,7 @@ fn a_burst_grows_the_layers_and_two_windows_later_the_memory_is_small_again() {
         (0..100).for_each(|pid| assert_eq!(engine.track(alice, pid, now), Decision::Known));
         engine.sweep(now);
     }
-    let after = engine.stats(alice, 1000 + 8 * PERIOD).unwrap();
+    let after = engine.stats(alice, 1000 + 8 * PERIOD);
     assert!(after.bytes <= 4 * quiet, "{} bytes after, {quiet} before", after.bytes);
     assert_eq!(after.live_pids, 100);
 }
@@ -58,7 +58,7 @@ fn an_engine_with_the_calculated_memory_forgets_nothing() {
         let quota = quota(60.0 * per_minute as f64, 1.0).filter(|_| has_quota);
         let bytes = builder().build().unwrap().size_of_filter(60 * per_minute).bytes + (1 << 20);
         let engine = engine(builder().max_principals(1).max_memory_bytes(bytes).default_quota(quota));
-        let alice = engine.intern("alice", 0);
+        let alice = &engine.intern("alice", 0);
         for minute in 0..76 {
             let now = minute * 60_000;
             let end = (minute + 1) * per_minute;
@@ -75,7 +75,7 @@ fn an_engine_with_the_calculated_memory_forgets_nothing() {
 #[test]
 fn a_burst_that_has_fitted_is_not_evicted_for_layers_of_its_size() {
     let engine = engine(builder().max_principals(1).max_memory_bytes(2 << 20));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let mut end = 0;
     for (period, keys) in (0..).zip([1_000, 250_000, 1_000, 1_000, 1_000]) {
         remember(&engine, alice, end..end + keys, period * PERIOD);
@@ -87,26 +87,26 @@ fn a_burst_that_has_fitted_is_not_evicted_for_layers_of_its_size() {
 #[test]
 fn a_flood_takes_few_layers() {
     let engine = engine(builder());
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     (0..800).for_each(|second| remember(&engine, alice, second * 1000..(second + 1) * 1000, second * 1000));
-    let stats = engine.stats(alice, 800_000).unwrap();
+    let stats = engine.stats(alice, 800_000);
     assert!(stats.layers <= 7 && stats.false_positive_rate <= 0.001 / 4.0, "{stats:?}");
 }
 
 #[test]
 fn bursts_that_look_like_floods_do_not_fill_the_memory() {
     let engine = engine(builder().max_principals(200).max_memory_bytes(6 << 20));
-    (0..200).for_each(|n| remember(&engine, engine.intern(&format!("user-{n}"), 0), 0..3_000, 0));
+    (0..200).for_each(|n| remember(&engine, &engine.intern(&format!("user-{n}"), 0), 0..3_000, 0));
     assert_eq!(engine.totals(0).evicted_layers, 0);
 }
 
 #[test]
 fn small_is_exact_and_growing_forgets_nothing() {
     let engine = engine(builder().false_positive_rate(0.5));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     assert_eq!(admitted(&engine, alice, 0..64, 0), 64);
     assert!((64..100_000).all(|pid| !engine.contains(alice, pid, 0)), "a false positive among 64");
-    let stats = engine.stats(alice, 0).unwrap();
+    let stats = engine.stats(alice, 0);
     assert_eq!((stats.live_pids, stats.layers), (64, 0));
     assert!(stats.bytes <= 1536, "{} bytes", stats.bytes);
     admitted(&engine, alice, 64..200, 1);
@@ -122,11 +122,11 @@ fn measured_and_allowed(ids: u64) -> (f64, f64) {
     const RATE: f64 = 0.001;
     const ASKED: u64 = 1_000_000;
     let engine = engine(builder().max_memory_bytes(1 << 33).default_quota(quota(ids as f64, 1.0)));
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     for layer in 0..4 {
         remember(&engine, alice, layer * ids / 4..(layer + 1) * ids / 4, layer * PERIOD);
     }
-    assert_eq!(engine.stats(alice, 3 * PERIOD).unwrap().layers, 4);
+    assert_eq!(engine.stats(alice, 3 * PERIOD).layers, 4);
     let wrong =
         (1 << 40..(1 << 40) + ASKED).filter(|&pid| engine.contains(alice, pid, 3 * PERIOD)).count() as f64;
     (wrong / ASKED as f64, RATE + 4.0 * (RATE / ASKED as f64).sqrt())
@@ -151,7 +151,7 @@ fn false_positives_do_not_grow_with_size_up_to_25_million() {
 /// One user brings 55 new IDs a second. Memory stays what it was after the first windows.
 fn steady_stream(hours: u64) {
     let engine = engine(builder());
-    let alice = engine.intern("alice", 0);
+    let alice = &engine.intern("alice", 0);
     let mut pid = 0;
     let mut bytes = Vec::new();
     for second in 0..hours * 3600 {
@@ -169,7 +169,7 @@ fn steady_stream(hours: u64) {
     let (least, most) = (bytes.iter().min().unwrap(), bytes.iter().max().unwrap());
     // Memory may differ by one growth step, and not with the length of the stream.
     assert!(*most <= 2 * least, "{least} to {most} bytes");
-    let live = engine.stats(alice, hours * 3_600_000).unwrap().live_pids;
+    let live = engine.stats(alice, hours * 3_600_000).live_pids;
     assert!((100_000..=200_000).contains(&live), "{live} live");
     assert_eq!(engine.totals(hours * 3_600_000).evicted_layers, 0);
 }

@@ -2,14 +2,14 @@
 
 use super::{builder, engine, quota, HOUR};
 use crate::random::Random;
-use tollgate::{Decision, Engine, Limiter, PrincipalId};
+use tollgate::{Decision, Engine, Limiter, Principal};
 
 const SECOND: u64 = 1000;
 
 /// A principal under `rate` an hour, and IDs that nobody has used.
 struct Tenant {
     engine: Engine,
-    id: PrincipalId,
+    id: Principal,
     pid: u64,
 }
 
@@ -23,12 +23,12 @@ impl Tenant {
     /// Whether a new id from `source` is admitted.
     fn asks(&mut self, source: u64, now: u64) -> bool {
         self.pid += 1;
-        self.engine.track_from(self.id, source, self.pid, now) == Decision::Admitted
+        self.engine.track_from(&self.id, source, self.pid, now) == Decision::Admitted
     }
 
     fn asks_without_source(&mut self, now: u64) -> bool {
         self.pid += 1;
-        self.engine.track(self.id, self.pid, now) == Decision::Admitted
+        self.engine.track(&self.id, self.pid, now) == Decision::Admitted
     }
 }
 
@@ -121,7 +121,7 @@ fn racing_sources_take_each_token_once_and_overshoot_their_share_by_one_each() {
         let Tenant { engine, id, .. } = Tenant::new(1000.0, 1.0, Limiter::TokenBucket);
         let asks = |thread: u64| {
             let pids = (0..5000).map(|n| (n, thread << 32 | n));
-            pids.filter(|&(n, pid)| engine.track_from(id, source(thread, n), pid, 0) == Decision::Admitted)
+            pids.filter(|&(n, pid)| engine.track_from(&id, source(thread, n), pid, 0) == Decision::Admitted)
                 .count()
         };
         std::thread::scope(|scope| {
@@ -164,7 +164,7 @@ fn the_wait_that_a_source_is_told_is_the_one_that_it_has() {
             let _ = tenant.asks(random.below(4), now);
         }
         while tenant.asks(0, now) {}
-        let wait = tenant.engine.wait_ms_from(tenant.id, 0, 0, now).unwrap();
+        let wait = tenant.engine.wait_ms_from(&tenant.id, 0, 0, now);
         assert!(!tenant.asks(0, now + wait - wait.div_ceil(50)), "early, burst {burst}, wait {wait}");
         assert!(tenant.asks(0, now + wait), "in time, burst {burst}, wait {wait}");
     }
@@ -175,7 +175,7 @@ fn a_window_counts_sources_and_does_not_hold_them_back() {
     let mut tenant = Tenant::new(100.0, 1.0, Limiter::Windowed);
     assert_eq!((0..1000).filter(|_| tenant.asks(7, 0)).count(), 100);
     assert!(!tenant.asks(8, 0));
-    let sources = tenant.engine.sources(tenant.id, 0).unwrap();
+    let sources = tenant.engine.sources(&tenant.id, 0);
     assert_eq!(
         sources.iter().map(|count| (count.source, count.new_ids.round())).collect::<Vec<_>>(),
         [(7, 100.0)]
@@ -189,17 +189,14 @@ fn the_heaviest_sources_are_listed_with_their_counts() {
         (0..source * 10).for_each(|_| assert!(tenant.asks(source, 0)));
     }
     let listed = |tenant: &Tenant, now| {
-        let sources = tenant.engine.sources(tenant.id, now).unwrap();
+        let sources = tenant.engine.sources(&tenant.id, now);
         sources.iter().map(|count| (count.source, count.new_ids.round() as u64)).collect::<Vec<_>>()
     };
     assert_eq!(listed(&tenant, 0), [(5, 50), (4, 40), (3, 30), (2, 20), (1, 10)]);
     // An hour later each count has fallen to 1/e of it.
     assert_eq!(listed(&tenant, HOUR), [(5, 18), (4, 15), (3, 11), (2, 7), (1, 4)]);
     assert_eq!(listed(&tenant, 20 * HOUR), []);
-    assert_eq!(
-        Tenant::new(1.0, 1.0, Limiter::TokenBucket).engine.sources(PrincipalId::from_raw(12345), 0),
-        None
-    );
+    assert_eq!(tenant.engine.sources(&tenant.engine.intern("nobody", 0), 0), []);
 }
 
 /// Twelve hours under a quota of 100 an hour. Each rogue address tries a new id every second.
@@ -295,7 +292,7 @@ fn a_quota_with_another_burst_leaves_the_counts_of_sources_as_they_are() {
     assert!((0..10).all(|_| tenant.asks(1, HOUR)));
     for next in [quota(1000.0, 0.5), None, quota(1000.0, 0.1)] {
         tenant.engine.set_quota("user", next, HOUR).unwrap();
-        let count = tenant.engine.sources(tenant.id, HOUR).unwrap()[0].new_ids;
+        let count = tenant.engine.sources(&tenant.id, HOUR)[0].new_ids;
         assert!((count - 10.0).abs() < 1e-6, "{count} under {next:?}");
     }
     while tenant.asks(2, HOUR) {}
@@ -305,15 +302,15 @@ fn a_quota_with_another_burst_leaves_the_counts_of_sources_as_they_are() {
 #[test]
 fn a_source_that_finds_no_memory_is_counted_as_ignored_until_there_is_some() {
     let engine = engine(builder().max_principals(1000).max_memory_bytes(1 << 20));
-    let ids: Vec<_> = (0..1000).map(|n| engine.intern(&format!("user{n}"), 0)).collect();
+    let ids: Vec<_> = (0..1000).filter_map(|n| super::place(&engine, &format!("user{n}"), 0)).collect();
     // The memory that was too little for another name may do for one principal's sources.
-    let _ = engine.track_from(ids[0], 7, 1, 0);
+    let _ = engine.track_from(&ids[0], 7, 1, 0);
     let before = engine.ignored_sources();
-    assert_eq!(engine.track_from(ids[1], 7, 1, HOUR), Decision::Admitted);
-    assert_eq!((engine.ignored_sources(), engine.sources(ids[1], HOUR)), (before + 1, Some(vec![])));
+    assert_eq!(engine.track_from(&ids[1], 7, 1, HOUR), Decision::Admitted);
+    assert_eq!((engine.ignored_sources(), engine.sources(&ids[1], HOUR)), (before + 1, vec![]));
 
     let later = HOUR + HOUR / 2;
     assert!(engine.sweep(later).principals > 0);
-    assert_eq!(engine.track_from(ids[1], 7, 2, later), Decision::Admitted);
-    assert_eq!((engine.ignored_sources(), engine.sources(ids[1], later).unwrap().len()), (before + 1, 1));
+    assert_eq!(engine.track_from(&ids[1], 7, 2, later), Decision::Admitted);
+    assert_eq!((engine.ignored_sources(), engine.sources(&ids[1], later).len()), (before + 1, 1));
 }

@@ -27,7 +27,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::sync::Mutex;
 use std::time::Instant;
 use tokens::{most_admitted, most_admitted_ever, Change};
-use tollgate::{Config, Engine, Limiter, Quota, Totals};
+use tollgate::{Config, Engine, Limiter, Principal, Quota, Totals};
 use worker::{Tally, Worker};
 
 const THREADS: u64 = 8;
@@ -123,6 +123,7 @@ struct Soak {
     engine: Engine,
     clock: Clock,
     names: Vec<String>,
+    principals: Vec<Principal>,
     pools: Vec<Vec<Cell>>,
     hot: [Hot; HOT_SLOTS],
     in_step: InStep,
@@ -135,6 +136,8 @@ struct Soak {
     raced: AtomicBool,
     /// What each principal has admitted so far.
     admitted: Vec<AtomicU64>,
+    /// When the last `track` of each principal began.
+    tracked_ms: Vec<AtomicU64>,
     failed: AtomicBool,
     violations: Mutex<Vec<String>>,
 }
@@ -149,11 +152,13 @@ impl Soak {
             .max_memory_bytes(MEMORY)
             .limiter(limiter(seed))
             .default_quota(Some(first_quota()));
+        let engine = Engine::new(config.build().expect("legal settings"));
         let soak = Self {
             seed,
             seconds,
             since: Instant::now(),
-            engine: Engine::new(config.build().expect("legal settings")),
+            principals: (0..PRINCIPALS).map(|n| engine.intern(&format!("{NAMES}{n}"), START_MS)).collect(),
+            engine,
             clock: Clock::new(),
             names: (0..PRINCIPALS).map(|n| format!("{NAMES}{n}")).collect(),
             pools: (0..PRINCIPALS).map(|n| (0..pool_size(n)).map(|_| Cell::default()).collect()).collect(),
@@ -164,6 +169,7 @@ impl Soak {
             shown: AtomicU64::new(0),
             raced: AtomicBool::new(false),
             admitted: (0..PRINCIPALS).map(|_| AtomicU64::new(0)).collect(),
+            tracked_ms: (0..PRINCIPALS).map(|_| AtomicU64::new(0)).collect(),
             failed: AtomicBool::new(false),
             violations: Mutex::new(Vec::new()),
         };
@@ -250,30 +256,33 @@ impl Soak {
     /// Checks that no principal admitted more than its quota gave. Returns the largest share of a
     /// constant quota that was used.
     fn check_tokens(&self, tally: &Tally, now: u64) -> f64 {
-        let mut changes: Vec<Vec<Change>> =
-            vec![vec![Change { quota: first_quota(), before: 0, after: START_MS }]; PRINCIPALS];
+        let mut changes: Vec<Vec<Change>> = vec![
+            vec![Change {
+                quota: first_quota(),
+                before: START_MS,
+                after: START_MS,
+                may_start_full: true
+            }];
+            PRINCIPALS
+        ];
         for &(principal, change) in &tally.changes {
             changes[principal].push(change);
         }
-        let mut ever = [0; PRINCIPALS];
-        for incarnation in tally.incarnations.values() {
-            let principal = incarnation.principal;
-            ever[principal] += incarnation.admitted;
+        let ever: Vec<_> = self.admitted.iter().map(|admitted| admitted.load(SeqCst)).collect();
+        for (principal, &admitted) in ever.iter().enumerate() {
             let most = match kind_of(principal) {
                 // A higher quota refills a bucket first. A window can admit the difference at once.
                 Kind::Changing if limiter(self.seed) == Limiter::TokenBucket => {
-                    most_admitted(&changes[principal], incarnation, WINDOW_MS)
+                    most_admitted(&changes[principal], now, WINDOW_MS)
                 }
                 Kind::Changing | Kind::Default => {
-                    let span = (incarnation.born_before, incarnation.last);
-                    most_admitted_ever(per_window(80, 1.0), span.0, span.1, WINDOW_MS)
+                    most_admitted_ever(per_window(80, 1.0), START_MS, now, WINDOW_MS)
                 }
                 _ => continue,
             };
             assert!(
-                incarnation.admitted as f64 <= most,
-                "principal {principal} admitted {}, at most {most} could be",
-                incarnation.admitted
+                admitted as f64 <= most,
+                "principal {principal} admitted {admitted}, at most {most} could be"
             );
         }
         let mut most_used = 0.0f64;
@@ -317,14 +326,13 @@ fn soak(seconds: u64) {
     let allowed = most_wrong(tally.never_seen, RATE);
     let no_winner = soak.no_winner.load(SeqCst);
     eprintln!(
-        "soak: {} windows; {} known, {} admitted, {} throttled, {} stale; {} races, {} ids that had to be known;\n      \
+        "soak: {} windows; {} known, {} admitted, {} throttled; {} races, {} ids that had to be known;\n      \
          {} never seen, {} called known, {allowed} allowed; {} principals and {} layers dropped by sweeps;\n      \
          {} quota changes, {:.0} % of a constant quota used; {} recorded again, {} ghosts",
         (now - START_MS) / WINDOW_MS,
         tally.known,
         tally.admitted,
         tally.throttled,
-        tally.stale,
         tally.races,
         tally.held,
         tally.never_seen,

@@ -1,15 +1,15 @@
 //! One thread: what it does and what it sees.
 
 use super::oracle::{Cell, Said, Verdict};
-use super::tokens::{Change, Incarnation};
+use super::tokens::Change;
 use super::{
     is_silent, kind_of, may_change, pool_size, Kind, Soak, HOT_SLOTS, LAYER_PERIOD_MS, NAMES, PRINCIPALS,
     SURE_MS, WINDOW_MS,
 };
 use crate::random::Random;
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 use std::sync::atomic::Ordering::SeqCst;
-use tollgate::{Decision, PrincipalId, Touch};
+use tollgate::{Decision, Touch};
 
 /// Hot IDs in a row.
 const HOT_IDS: u64 = 16;
@@ -41,7 +41,6 @@ pub struct Tally {
     pub known: u64,
     pub admitted: u64,
     pub throttled: u64,
-    pub stale: u64,
     /// Admissions whose call took a window or longer. A sweep may have dropped the principal before
     /// they were counted.
     pub slept: u64,
@@ -55,7 +54,6 @@ pub struct Tally {
     pub quota_changes: u64,
     pub dropped: u64,
     pub layers_dropped: u64,
-    pub incarnations: HashMap<PrincipalId, Incarnation>,
     pub changes: Vec<(usize, Change)>,
 }
 
@@ -65,7 +63,6 @@ impl Tally {
             (&mut self.known, other.known),
             (&mut self.admitted, other.admitted),
             (&mut self.throttled, other.throttled),
-            (&mut self.stale, other.stale),
             (&mut self.slept, other.slept),
             (&mut self.races, other.races),
             (&mut self.held, other.held),
@@ -77,9 +74,6 @@ impl Tally {
         ] {
             *sum += part;
         }
-        for (id, incarnation) in other.incarnations {
-            self.incarnations.entry(id).and_modify(|known| known.merge(&incarnation)).or_insert(incarnation);
-        }
         self.changes.extend(other.changes);
     }
 }
@@ -88,7 +82,6 @@ pub struct Worker<'a> {
     soak: &'a Soak,
     thread: u64,
     random: Random,
-    handles: Vec<PrincipalId>,
     own: Vec<Own>,
     next_own: u64,
     tally: Tally,
@@ -96,17 +89,14 @@ pub struct Worker<'a> {
 
 impl<'a> Worker<'a> {
     pub fn new(soak: &'a Soak, thread: u64) -> Self {
-        let mut worker = Self {
+        Self {
             soak,
             thread,
             random: Random::new(soak.seed ^ thread.wrapping_mul(0xd134_2543_de82_ef95)),
-            handles: vec![PrincipalId::OVERFLOW; PRINCIPALS],
             own: Vec::new(),
             next_own: 0,
             tally: Tally::default(),
-        };
-        (0..PRINCIPALS).for_each(|principal| worker.intern(principal));
-        worker
+        }
     }
 
     /// Runs until the soak names the last step.
@@ -127,71 +117,43 @@ impl<'a> Worker<'a> {
         }
     }
 
-    fn intern(&mut self, principal: usize) {
-        let soak = self.soak;
-        let born_before = soak.clock.now();
-        let id = soak.engine.intern(&soak.names[principal], born_before);
-        let born_after = soak.clock.now();
-        if id == PrincipalId::OVERFLOW {
-            soak.violation(format!("principal {principal} got the overflow principal"));
-        }
-        let new = Incarnation { principal, id, born_before, born_after, last: 0, admitted: 0 };
-        self.tally.incarnations.entry(id).and_modify(|known| known.merge(&new)).or_insert(new);
-        self.handles[principal] = id;
-    }
-
-    /// Makes one call, with a new handle where the principal was dropped. Checks the answer with
-    /// the id's cell.
+    /// Makes one call, and checks the answer with the id's cell.
     fn call(&mut self, call: Call, principal: usize, pid: u64, oracle: &Cell) -> Said {
         let soak = self.soak;
-        loop {
-            let asked = oracle.ask(&soak.clock);
-            let (id, now) = (self.handles[principal], asked.before);
-            let said = match call {
-                Call::Track => match soak.engine.track(id, pid, now) {
-                    Decision::Known => Some(Said::Known),
-                    Decision::Admitted => Some(Said::Admitted),
-                    Decision::Throttled { .. } => Some(Said::Absent),
-                    Decision::Stale => None,
-                },
-                Call::Touch => match soak.engine.touch(id, pid, now) {
-                    Touch::Known => Some(Said::Known),
-                    Touch::New => Some(Said::Absent),
-                    Touch::Stale => None,
-                },
-                Call::Contains if soak.engine.contains(id, pid, now) => Some(Said::Contained),
-                // A stale handle contains nothing. If the handle is live now, it was live during
-                // the call.
-                Call::Contains => Some(Said::Absent).filter(|_| soak.engine.is_live(id)),
-            };
-            let after = soak.clock.now();
-            let Some(said) = said else {
-                self.tally.stale += u64::from(matches!(call, Call::Track));
-                self.intern(principal);
-                continue;
-            };
-            self.count(call, said, id, (now, after));
-            match oracle.judge(asked, said, after, SURE_MS) {
-                Verdict::Free => {}
-                Verdict::Held => self.tally.held += 1,
-                verdict => soak.violation(format!(
-                    "{verdict:?}: id {pid:#x} of principal {principal} answered {said:?} between {now} and {after}"
-                )),
-            }
-            return said;
+        let asked = oracle.ask(&soak.clock);
+        let (id, now) = (&soak.principals[principal], asked.before);
+        let said = match call {
+            Call::Track => match soak.engine.track(id, pid, now) {
+                Decision::Known => Said::Known,
+                Decision::Admitted => Said::Admitted,
+                Decision::Throttled { .. } => Said::Absent,
+            },
+            Call::Touch if soak.engine.touch(id, pid, now) == Touch::Known => Said::Known,
+            Call::Contains if soak.engine.contains(id, pid, now) => Said::Contained,
+            Call::Touch | Call::Contains => Said::Absent,
+        };
+        let after = soak.clock.now();
+        self.count(call, said, principal, (now, after));
+        match oracle.judge(asked, said, after, SURE_MS) {
+            Verdict::Free => {}
+            Verdict::Held => self.tally.held += 1,
+            verdict => soak.violation(format!(
+                "{verdict:?}: id {pid:#x} of principal {principal} answered {said:?} between {now} and {after}"
+            )),
         }
+        said
     }
 
-    fn count(&mut self, call: Call, said: Said, id: PrincipalId, (before, after): (u64, u64)) {
+    fn count(&mut self, call: Call, said: Said, principal: usize, (before, after): (u64, u64)) {
+        if matches!(call, Call::Track) {
+            self.soak.tracked_ms[principal].fetch_max(before, SeqCst);
+        }
         match said {
             Said::Known => self.tally.known += 1,
             Said::Admitted => {
                 self.tally.admitted += 1;
                 self.tally.slept += u64::from(after - before >= WINDOW_MS);
-                let incarnation = self.tally.incarnations.get_mut(&id).expect("noted when interned");
-                incarnation.admitted += 1;
-                self.soak.admitted[incarnation.principal].fetch_add(1, SeqCst);
-                incarnation.last = incarnation.last.max(after);
+                self.soak.admitted[principal].fetch_add(1, SeqCst);
             }
             Said::Absent => self.tally.throttled += u64::from(matches!(call, Call::Track)),
             Said::Contained => {}
@@ -334,11 +296,14 @@ impl<'a> Worker<'a> {
         let before = soak.clock.now();
         match kind_of(principal) {
             Kind::Changing if principal as u64 % 8 == self.thread => {
+                let has_admitted = soak.admitted[principal].load(SeqCst) > 0;
+                let tracked_ms = soak.tracked_ms[principal].load(SeqCst);
                 soak.engine
                     .set_quota(&soak.names[principal], Some(next), before)
                     .expect("room for all names");
                 let after = soak.clock.now();
-                self.tally.changes.push((principal, Change { quota: next, before, after }));
+                let may_start_full = !has_admitted || after - tracked_ms >= WINDOW_MS;
+                self.tally.changes.push((principal, Change { quota: next, before, after, may_start_full }));
             }
             Kind::OnAndOff if principal as u64 % 8 == self.thread => {
                 let quota = Some(next).filter(|_| self.random.below(2) == 0);
@@ -361,12 +326,12 @@ impl<'a> Worker<'a> {
             }
             1 => drop(soak.engine.snapshot(now)),
             2 => {
-                // A principal that is dropped and interned again meanwhile may be listed in both of
+                // A principal that is dropped and comes back meanwhile may be listed in both of
                 // its slots.
                 let mut names = HashSet::new();
-                soak.engine.for_each_principal(|_, name| {
-                    if name.starts_with(NAMES) {
-                        names.insert(name.to_owned());
+                soak.engine.for_each_principal(|principal| {
+                    if principal.name().starts_with(NAMES) {
+                        names.insert(principal.name().to_owned());
                     }
                 });
                 if names.len() > PRINCIPALS {
@@ -380,10 +345,9 @@ impl<'a> Worker<'a> {
             }
             _ => {
                 let principal = self.a_principal();
-                if let Some(stats) = soak.engine.stats(self.handles[principal], now) {
-                    if stats.tokens < 0.0 {
-                        soak.violation(format!("{} tokens left of principal {principal}", stats.tokens));
-                    }
+                let tokens = soak.engine.stats(&soak.principals[principal], now).tokens;
+                if tokens < 0.0 {
+                    soak.violation(format!("{tokens} tokens left of principal {principal}"));
                 }
             }
         }

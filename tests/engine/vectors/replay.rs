@@ -120,13 +120,12 @@ pub fn limiter(case: &Value) {
             .window_ms(number(case, "window_ms"))
             .layers(number(case, "layers") as u32);
         let engine = Engine::new(config.build().unwrap());
-        let alice = engine.intern("alice", number(&case["steps"][0], "at"));
+        let alice = &engine.intern("alice", number(&case["steps"][0], "at"));
         steps(case, |step| {
             let decision = match engine.track(alice, step.number("pid"), step.number("at")) {
                 Decision::Admitted => "admitted",
                 Decision::Known => "known",
                 Decision::Throttled { .. } => "throttled",
-                Decision::Stale => "stale",
             };
             let place = step.place;
             assert_eq!(step.said["decision"], decision, "{}, step {place}: {}", case["name"], step.said);

@@ -32,7 +32,7 @@ fn assert_column(column: usize, mut declared: Names, plumbing: &[&str]) {
 
 /// The word before the first parenthesis of a line.
 fn function(line: &str) -> Option<String> {
-    let start = line.split_once('(')?.0;
+    let start = line.split_once('(')?.0.trim_end_matches("<'a>");
     start.rsplit([' ', '*']).next().map(str::to_owned)
 }
 
@@ -71,6 +71,7 @@ fn the_rust_column_is_true() {
     let public = engine.chain(settings).filter(|line| line.starts_with("    pub fn "));
     let mut declared: Names = public.filter_map(function).collect();
     for (file, name) in [
+        ("src/engine/interned.rs", "name"),
         ("src/engine/size.rs", "size_of_filter"),
         ("src/snapshot.rs", "read_file"),
         ("src/snapshot.rs", "write_file"),
@@ -78,7 +79,8 @@ fn the_rust_column_is_true() {
         assert!(read(file).contains(&format!("pub fn {name}(")), "{name}");
         declared.insert(name.to_owned());
     }
-    assert_column(1, declared, &["build", "config"]);
+    // Only tests have `place`.
+    assert_column(1, declared, &["build", "config", "place"]);
 }
 
 #[test]
@@ -99,6 +101,7 @@ fn the_c_column_is_true() {
         "config_new",
         "config_free",
         "engine_free",
+        "principal_free",
         "snapshot_free",
     ];
     assert_column(2, declared.collect(), &plumbing);
@@ -111,19 +114,23 @@ fn the_cpp_column_is_true() {
     let lines = classes.iter().flat_map(|class| lines_between(&header, class, "\nprivate:"));
     let members =
         lines.filter_map(|line| line.strip_prefix("    ")).filter(|line| !line.starts_with([' ', '/']));
-    let (trying, declared): (Names, Names) =
+    let (trying, mut declared): (Names, Names) =
         members.filter_map(function).partition(|name| name.starts_with("try_"));
     for name in trying.iter().filter(|name| *name != "try_make") {
         assert!(declared.contains(&name["try_".len()..]), "{name} has no form that throws");
     }
+    assert!(lines_between(&header, "\nclass Principal {", "\nprivate:").any(|line| line.contains(" name() ")));
+    declared.insert("name".to_owned());
     assert_column(3, declared, &["adopt", "handle", "release"]);
 }
 
 #[test]
 fn the_java_column_is_true() {
     let folder = "java/engine/src/main/java/io/tollgate";
-    let source = read(&format!("{folder}/Tollgate.java")) + &read(&format!("{folder}/TollgateConfig.java"));
+    let source = ["Tollgate", "TollgateConfig", "Principal"]
+        .map(|class| read(&format!("{folder}/{class}.java")))
+        .concat();
     let public = source.lines().filter(|line| line.trim_start().starts_with("public "));
-    let plumbing = ["builder", "build", "close", "nativeLibrary"];
+    let plumbing = ["builder", "build", "close", "nativeLibrary", "equals", "hashCode", "toString"];
     assert_column(4, public.filter_map(function).collect(), &plumbing);
 }

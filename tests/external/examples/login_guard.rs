@@ -47,7 +47,7 @@ fn sample_log_is_answered_line_by_line() {
     assert_eq!(
         errors(&output),
         "login_guard: 37 lines: 17 known, 10 admitted, 8 throttled, 0 malformed, 2 comments; \
-         4 users and 10 addresses or devices remembered in 7257 bytes\n"
+         4 users and 10 addresses or devices remembered in 5809 bytes\n"
     );
     assert_eq!(status, 0);
 }
@@ -126,7 +126,7 @@ fn malformed_lines_are_named_and_counted() {
     let shape = "is not `time user ip [device]`";
     let address = "has no IPv4 or IPv6 address";
     let giant = [b"1772438400 ".as_slice(), &vec![b'n'; 70_000], b" 192.0.2.17"].concat();
-    let bad: [(&[u8], &str); 21] = [
+    let bad: [(&[u8], &str); 22] = [
         (b"1772438400 nora", shape),
         (b"1772438400 nora 192.0.2.17 phone more", shape),
         (b" ", shape),
@@ -146,6 +146,7 @@ fn malformed_lines_are_named_and_counted() {
         (b"1772438400 nora 192.0.2.256", address),
         (b"1772438400 nora 2001:db8::1::2", address),
         (b"1772438400 nora 192.0.2.17\0", "has a NUL byte"),
+        (b"7000-01-01T00:00:00Z nora 192.0.2.17", "has a time that is too far in the future"),
         (b"1772438400 n\xffra 192.0.2.17", "has a user that is not UTF-8"),
         (&giant, "is too long"),
     ];

@@ -7,7 +7,7 @@
 int main(void) {
     tollgate_config *config = tollgate_config_new();
     tollgate_engine *engine = NULL;
-    uint32_t alice = 0;
+    tollgate_principal *alice = NULL;
     if (tollgate_abi_version() != TOLLGATE_ABI_VERSION || strcmp(tollgate_version(), TOLLGATE_VERSION) != 0 ||
         tollgate_engine_new(config, &engine, NULL, 0) != TOLLGATE_STATUS_OK ||
         tollgate_intern(engine, "alice", 5, 0, &alice) != TOLLGATE_STATUS_OK) {
@@ -16,6 +16,7 @@ int main(void) {
     tollgate_config_free(config);
     int first = tollgate_decision_kind(tollgate_track(engine, alice, 1, 0));
     int second = tollgate_decision_kind(tollgate_track(engine, alice, 1, 0));
+    tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     printf("%s %d %d\n", tollgate_version(), first, second);
     return 0;

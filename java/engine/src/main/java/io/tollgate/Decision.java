@@ -13,15 +13,10 @@ public final class Decision {
     /** The ID is new, was charged to the quota, and is known from now on. Let it pass. */
     public static final int ADMITTED = 1;
     /**
-     * The ID is new, and the quota is used up or the key limit is reached. Nothing was changed.
-     * Refuse it for {@link #retryAfterMs}.
+     * The ID is new, and a limit is reached. Nothing was changed. Refuse it for {@link
+     * #retryAfterMs}. {@link Tollgate#refusal} tells the reason.
      */
     public static final int THROTTLED = 2;
-    /**
-     * The principal was dropped while it was idle. {@link Tollgate#intern} it again and repeat the
-     * call.
-     */
-    public static final int STALE = 3;
     /** From {@link Tollgate#touch}: the ID is new, and nothing was changed. */
     public static final int NEW = 4;
     /** The native side had an internal error. Let the ID pass, and count the fault. */
@@ -34,7 +29,7 @@ public final class Decision {
      */
     public static int kind(long decision) {
         int kind = (int) decision & 0xff;
-        return kind <= NEW ? kind : FAULT;
+        return kind <= THROTTLED || kind == NEW ? kind : FAULT;
     }
 
     public static boolean isKnown(long decision) {
@@ -47,10 +42,6 @@ public final class Decision {
 
     public static boolean isThrottled(long decision) {
         return kind(decision) == THROTTLED;
-    }
-
-    public static boolean isStale(long decision) {
-        return kind(decision) == STALE;
     }
 
     public static boolean isNew(long decision) {
@@ -75,7 +66,6 @@ public final class Decision {
             case KNOWN -> "known";
             case ADMITTED -> "admitted";
             case THROTTLED -> "throttled for " + retryAfterMs(decision) + " ms";
-            case STALE -> "stale";
             case NEW -> "new";
             default -> "fault";
         };

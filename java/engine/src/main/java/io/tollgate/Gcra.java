@@ -11,7 +11,7 @@ import java.lang.ref.Reference;
  * capacity of 1 and steps of 4 ms, as few as 250 charges may pass per second.
  *
  * <p>Times are milliseconds from any origin. A time before the first one counts as the first one,
- * and a negative one as 0. Closing works as in {@link Tollgate}.
+ * and a negative one throws. Closing works as in {@link Tollgate}.
  */
 public final class Gcra extends NativeObject {
     private Gcra(long handle) {
@@ -27,6 +27,7 @@ public final class Gcra extends NativeObject {
      * @throws TollgateNativeException if the native library cannot be used
      */
     public static Gcra full(double perHour, double capacity, long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         NativeLibrary.load(null);
         return new Gcra(make(perHour, capacity, nowMs));
     }
@@ -37,6 +38,7 @@ public final class Gcra extends NativeObject {
      * @return 0 if it was taken; otherwise the milliseconds until there is a token, at least 1
      */
     public long charge(long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         long handle = openHandle();
         try {
             return charge(handle, nowMs);
@@ -47,6 +49,7 @@ public final class Gcra extends NativeObject {
 
     /** Returns the tokens now, with fractions: from 0 to the capacity. Changes nothing. */
     public double tokens(long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         long handle = openHandle();
         try {
             return tokens(handle, nowMs);

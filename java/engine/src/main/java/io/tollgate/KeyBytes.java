@@ -45,7 +45,7 @@ final class KeyBytes {
         return joined.array();
     }
 
-    private static boolean hasUnpairedSurrogate(String text) {
+    static boolean hasUnpairedSurrogate(String text) {
         int at = 0;
         while (at < text.length()) {
             int codePoint = text.codePointAt(at);

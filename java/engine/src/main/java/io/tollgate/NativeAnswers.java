@@ -11,11 +11,11 @@ import java.util.stream.IntStream;
 final class NativeAnswers {
     private NativeAnswers() {}
 
-    /** Returns null for a stale principal. */
-    static TollgateStats stats(long handle, int principal, long nowMs) {
+    static TollgateStats stats(long handle, Principal principal, long nowMs) {
         long[] counts = new long[NativeEngine.STATS_COUNTS];
         double[] gauges = new double[NativeEngine.STATS_GAUGES];
-        return NativeEngine.stats(handle, principal, nowMs, counts, gauges) ? stats(counts, gauges) : null;
+        NativeEngine.stats(handle, principal, principal.handle(), nowMs, counts, gauges);
+        return stats(counts, gauges);
     }
 
     static TollgateTotals totals(long handle, long nowMs) {
@@ -31,14 +31,10 @@ final class NativeAnswers {
                 gauges[1], gauges[2], gauges[3], gauges[4]);
     }
 
-    /** Returns null for a stale principal. */
-    static List<SourceCount> sources(long handle, int principal, long nowMs) {
+    static List<SourceCount> sources(long handle, Principal principal, long nowMs) {
         long[] sources = new long[NativeEngine.MAX_SOURCES];
         double[] newPids = new double[NativeEngine.MAX_SOURCES];
-        int count = NativeEngine.sources(handle, principal, nowMs, sources, newPids);
-        if (count < 0) {
-            return null;
-        }
+        int count = NativeEngine.sources(handle, principal, principal.handle(), nowMs, sources, newPids);
         return IntStream.range(0, count)
                 .mapToObj(i -> new SourceCount(sources[i], newPids[i]))
                 .toList();

@@ -7,14 +7,15 @@ import java.io.IOException;
  *
  * <p>{@code handle} is the result of {@link #create} or of a restore, and must not be used after
  * {@link #free}. {@link Tollgate} takes care of that. {@code config} is the result of
- * {@link #createConfig}. A handle of 0 gives a fault. Times below 0 count as 0.
+ * {@link #createConfig}. A handle of 0 gives a fault. {@code id} is the handle of the {@code
+ * principal} before it.
  */
 final class NativeEngine {
     /**
      * Raise it whenever a native signature or a packed format changes. It is compared with the
      * library's own version on loading.
      */
-    static final int ABI_VERSION = 6;
+    static final int ABI_VERSION = 7;
 
     /** Lengths of the arrays that {@link #stats} and {@link #totals} fill. */
     static final int STATS_COUNTS = 8;
@@ -73,37 +74,43 @@ final class NativeEngine {
      */
     static native void close(long handle);
 
-    // The hot calls take only primitives, and the native side never uses the JNI environment.
+    // The hot calls use the JNI environment only if the principal's handle is stale.
 
-    static native long track(long handle, int principal, long pid, long nowMs);
+    static native long track(long handle, Principal principal, long id, long pid, long nowMs);
 
-    static native long trackExpecting(long handle, int principal, long pid, long perWindow, long nowMs);
+    static native long trackExpecting(long handle, Principal principal, long id, long pid, long perWindow, long nowMs);
 
-    static native long trackFrom(long handle, int principal, long source, long pid, long nowMs);
+    static native long trackFrom(long handle, Principal principal, long id, long source, long pid, long nowMs);
 
-    static native long touch(long handle, int principal, long pid, long nowMs);
+    static native long touch(long handle, Principal principal, long id, long pid, long nowMs);
 
-    static native long remember(long handle, int principal, long pid, long nowMs);
+    static native long remember(long handle, Principal principal, long id, long pid, long nowMs);
 
-    static native long waitMs(long handle, int principal, int ahead, long nowMs);
+    static native long waitMs(long handle, Principal principal, long id, int ahead, long nowMs);
 
-    static native long waitMsFrom(long handle, int principal, long source, int ahead, long nowMs);
+    static native long waitMsFrom(long handle, Principal principal, long id, long source, int ahead, long nowMs);
 
-    static native boolean contains(long handle, int principal, long pid, long nowMs);
-
-    static native boolean isLive(long handle, int principal);
+    static native boolean contains(long handle, Principal principal, long id, long pid, long nowMs);
 
     // These copy the part of the arrays from `start` up to `end`, and allocate nothing.
 
     static native void trackMany(
-            long handle, int principal, long[] keys, int start, int end, long nowMs, long[] decisions);
+            long handle, Principal principal, long id, long[] keys, int start, int end, long nowMs, long[] decisions);
 
     static native void trackManyFrom(
-            long handle, int principal, long source, long[] keys, int start, int end, long nowMs, long[] decisions);
+            long handle,
+            Principal principal,
+            long id,
+            long source,
+            long[] keys,
+            int start,
+            int end,
+            long nowMs,
+            long[] decisions);
 
     // The other calls may allocate, and throw TollgateNativeException on an internal error.
 
-    static native int intern(long handle, String principal, long nowMs);
+    static native long intern(long handle, String principal, long nowMs);
 
     static native void setQuota(long handle, String principal, double perHour, double burst, long nowMs);
 
@@ -121,16 +128,15 @@ final class NativeEngine {
 
     static native void setDefaultKeyLimit(long handle, long keys, long nowMs);
 
-    static native long keyLimit(long handle, int principal);
+    static native long keyLimit(long handle, Principal principal, long id);
 
-    static native boolean forget(long handle, int principal, long key, long nowMs);
+    static native boolean forget(long handle, Principal principal, long id, long key, long nowMs);
 
     /** @return the ordinal of a {@link Refusal} */
-    static native int refusal(long handle, int principal, boolean hasSource, long source, long key, long nowMs);
+    static native int refusal(
+            long handle, Principal principal, long id, boolean hasSource, long source, long key, long nowMs);
 
     static native long keyOf(long handle, byte[] bytes);
-
-    static native String name(long handle, int principal);
 
     static native byte[] snapshot(long handle, long nowMs);
 
@@ -138,14 +144,10 @@ final class NativeEngine {
 
     static native int sweep(long handle, long nowMs);
 
-    /** @return false, with nothing written, if the principal's handle is stale */
-    static native boolean stats(long handle, int principal, long nowMs, long[] counts, double[] gauges);
+    static native void stats(long handle, Principal principal, long id, long nowMs, long[] counts, double[] gauges);
 
-    /**
-     * @return the number of sources written, the heaviest first; -1 if the principal's handle is
-     *     stale
-     */
-    static native int sources(long handle, int principal, long nowMs, long[] sources, double[] newPids);
+    /** @return the number of sources written, the heaviest first */
+    static native int sources(long handle, Principal principal, long id, long nowMs, long[] sources, double[] newPids);
 
     static native void totals(long handle, long nowMs, long[] counts, double[] gauges);
 

@@ -4,7 +4,7 @@ package io.tollgate;
 public enum Refusal {
     // In the order of the native library's numbers.
 
-    /** The key would pass by now, or the handle is stale. */
+    /** The key would pass by now. */
     NONE,
     /** The quota is used up, or the source must leave the rest to others. */
     QUOTA,
@@ -13,7 +13,7 @@ public enum Refusal {
     /** The key limit has room, but the engine's memory is full. Raise {@code maxMemoryBytes}. */
     MEMORY,
     /**
-     * The name found no room, and shares a quota and a key limit with all such names. Raise {@code
+     * The principal is new, and the engine has no room for another. Raise {@code
      * maxPrincipals}, and {@code maxMemoryBytes} with it.
      */
     OVERFLOW

@@ -14,8 +14,8 @@ import java.lang.ref.Reference;
  * }</pre>
  *
  * <p>Times are milliseconds from any origin. A time before the first one counts as the first one,
- * and a negative one as 0. A negative amount gives tokens back, up to the capacity, and NaN counts
- * as 0. Closing works as in {@link Tollgate}.
+ * and a negative one throws. A negative amount gives tokens back, up to the capacity, and NaN
+ * counts as 0. Closing works as in {@link Tollgate}.
  */
 public final class TokenBucket extends NativeObject {
     private TokenBucket(long handle) {
@@ -32,6 +32,7 @@ public final class TokenBucket extends NativeObject {
      * @throws TollgateNativeException if the native library cannot be used
      */
     public static TokenBucket full(double perSecond, double capacity, long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         NativeLibrary.load(null);
         return new TokenBucket(make(perSecond, capacity, nowMs));
     }
@@ -42,6 +43,7 @@ public final class TokenBucket extends NativeObject {
      * @return the milliseconds until there are 0 tokens again, rounded; 0 if there are 0 or more
      */
     public long charge(double amount, long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         long handle = openHandle();
         try {
             return charge(handle, amount, nowMs);
@@ -58,6 +60,7 @@ public final class TokenBucket extends NativeObject {
      *     least 1
      */
     public long chargeStrict(double amount, long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         long handle = openHandle();
         try {
             return chargeStrict(handle, amount, nowMs);
@@ -68,6 +71,7 @@ public final class TokenBucket extends NativeObject {
 
     /** Returns the tokens now: at most the capacity, and possibly below 0. Changes nothing. */
     public double tokens(long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         long handle = openHandle();
         try {
             return tokens(handle, nowMs);

@@ -10,12 +10,11 @@ import java.util.Objects;
  * An admission engine: is this key new to its owner, and may it pass? Every method can be called by
  * any number of threads at once.
  *
- * <p>A caller interns each principal once and keeps the {@code int}. {@link #track} then takes
- * integers only:
+ * <p>A caller interns each {@link Principal} once, and keeps it:
  *
  * <pre>{@code
  * try (Tollgate gate = Tollgate.create(TollgateConfig.builder().defaultQuota(100, 1.0).build())) {
- *     int alice = gate.intern("alice", nowMs);
+ *     Principal alice = gate.intern("alice", nowMs);
  *     long decision = gate.track(alice, producerId, nowMs);
  *     if (Decision.isThrottled(decision)) {
  *         refuseFor(Decision.retryAfterMs(decision));
@@ -23,25 +22,20 @@ import java.util.Objects;
  * }
  * }</pre>
  *
+ * <p>A time is in milliseconds, from 0 to {@link #MAX_TIME_MS}. Any other throws {@link
+ * IllegalArgumentException}.
+ *
  * <p>After {@link #close} calls throw {@link IllegalStateException}, and calls under way end as
  * usual. The native memory is freed with the last of them. Without {@code close}, the next new
  * object of this library frees it once this one is unreachable.
  * No call writes to shared memory on the Java side.
  */
 public final class Tollgate extends NativeObject {
-    /**
-     * The handle that all principals beyond {@code maxPrincipals} share, under the default quota.
-     * It is never stale. Do not keep it, but intern the name again: there may be room by then.
-     */
-    public static final int OVERFLOW = -1;
-
     /** The key limit that stands for no limit. */
     public static final long NO_KEY_LIMIT = Long.MAX_VALUE;
 
-    /**
-     * What {@link #waitMs}, {@link #waitMsFrom} and {@link #keyLimit} return for a stale handle.
-     */
-    public static final long STALE = -1;
+    /** The highest time that a call may pass, in milliseconds: 4,459 years. */
+    public static final long MAX_TIME_MS = 1L << 47;
 
     private Tollgate(long handle) {
         super(handle, NativeEngine::free);
@@ -72,6 +66,7 @@ public final class Tollgate extends NativeObject {
      */
     public static Restored restore(TollgateConfig config, byte[] snapshot, long nowMs) throws IOException {
         Objects.requireNonNull(snapshot, "snapshot");
+        checkTime(nowMs);
         long[] counts = new long[NativeEngine.RESTORED_COUNTS];
         try (TollgateConfig.Native checked = config.toNative()) {
             long handle = NativeEngine.restore(checked.handle(), snapshot, nowMs, counts);
@@ -86,6 +81,7 @@ public final class Tollgate extends NativeObject {
      */
     public static Restored restoreFile(TollgateConfig config, Path file, long nowMs) throws IOException {
         String path = file.toFile().getPath();
+        checkTime(nowMs);
         long[] counts = new long[NativeEngine.RESTORED_COUNTS];
         try (TollgateConfig.Native checked = config.toNative()) {
             long handle = NativeEngine.restoreFile(checked.handle(), path, nowMs, counts);
@@ -94,16 +90,17 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Returns the handle of a principal, and creates the principal if necessary. Never fails:
-     * beyond {@code maxPrincipals} the handle is {@link #OVERFLOW}, unless the name has a key limit
-     * of its own. A name keeps its handle until {@link #sweep} drops the principal, after a window
-     * without a call.
+     * Returns the principal with this name. It takes a place in the engine only with its first key.
+     * So a gauge of {@code stats(intern(name))} creates nothing, and keeps no principal from going
+     * idle.
+     *
+     * @throws IllegalArgumentException if the name has an unpaired surrogate
      */
-    public int intern(String principal, long nowMs) {
-        Objects.requireNonNull(principal, "principal");
-        long handle = openHandle();
+    public Principal intern(String principal, long nowMs) {
+        checkName(principal);
+        long handle = openHandle(nowMs);
         try {
-            return NativeEngine.intern(handle, principal, nowMs);
+            return new Principal(principal, NativeEngine.intern(handle, principal, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -132,15 +129,15 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Decides on one ID: Known, Admitted, Throttled, Stale, or Fault. Allocates nothing, takes no
-     * lock, and throws nothing but IllegalStateException after {@link #close}.
+     * Decides on one ID: Known, Admitted, Throttled, or Fault. Allocates nothing on the heap, and
+     * takes no lock.
      *
      * @return a packed {@link Decision}
      */
-    public long track(int principal, long pid, long nowMs) {
-        long handle = openHandle();
+    public long track(Principal principal, long pid, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
-            return unlessClosed(NativeEngine.track(handle, principal, pid, nowMs));
+            return unlessClosed(NativeEngine.track(handle, principal, principal.handle(), pid, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -150,10 +147,11 @@ public final class Tollgate extends NativeObject {
      * Like {@link #track}, but sizes the principal's first layer for so many IDs per window.
      * ProducerIdQuotaManagerCache finds this method by its name.
      */
-    long trackExpecting(int principal, long pid, long perWindow, long nowMs) {
-        long handle = openHandle();
+    long trackExpecting(Principal principal, long pid, long perWindow, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
-            return unlessClosed(NativeEngine.trackExpecting(handle, principal, pid, perWindow, nowMs));
+            return unlessClosed(
+                    NativeEngine.trackExpecting(handle, principal, principal.handle(), pid, perWindow, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -172,10 +170,10 @@ public final class Tollgate extends NativeObject {
      *
      * @return a packed {@link Decision}
      */
-    public long trackFrom(int principal, long source, long pid, long nowMs) {
-        long handle = openHandle();
+    public long trackFrom(Principal principal, long source, long pid, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
-            return unlessClosed(NativeEngine.trackFrom(handle, principal, source, pid, nowMs));
+            return unlessClosed(NativeEngine.trackFrom(handle, principal, principal.handle(), source, pid, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -188,76 +186,79 @@ public final class Tollgate extends NativeObject {
      * @param decisions may be the same array as {@code keys}
      * @throws IllegalArgumentException if the arrays differ in length
      */
-    public void trackMany(int principal, long[] keys, long nowMs, long[] decisions) {
+    public void trackMany(Principal principal, long[] keys, long nowMs, long[] decisions) {
         ensureSameLength(keys, decisions);
         trackMany(principal, keys, 0, keys.length, nowMs, decisions);
     }
 
     /**
-     * Does the same as {@link #trackMany(int, long[], long, long[])} for {@code count} keys from
-     * {@code offset} on. The decision for {@code keys[i]} goes to {@code decisions[i]}.
+     * Does the same as {@link #trackMany(Principal, long[], long, long[])} for {@code count} keys
+     * from {@code offset} on. The decision for {@code keys[i]} goes to {@code decisions[i]}.
      *
      * @throws IndexOutOfBoundsException if an array is too short. Nothing is decided then
      */
-    public void trackMany(int principal, long[] keys, int offset, int count, long nowMs, long[] decisions) {
+    public void trackMany(Principal principal, long[] keys, int offset, int count, long nowMs, long[] decisions) {
         ensureWithin(keys, decisions, offset, count);
-        long handle = openHandle();
+        long handle = openHandle(nowMs);
         try {
-            NativeEngine.trackMany(handle, principal, keys, offset, offset + count, nowMs, decisions);
+            NativeEngine.trackMany(
+                    handle, principal, principal.handle(), keys, offset, offset + count, nowMs, decisions);
         } finally {
             Reference.reachabilityFence(this);
         }
     }
 
     /**
-     * Does the same as {@link #trackMany(int, long[], long, long[])} for keys that all come from
-     * one source. The answers are those of {@link #trackFrom}.
+     * Does the same as {@link #trackMany(Principal, long[], long, long[])} for keys that all come
+     * from one source. The answers are those of {@link #trackFrom}.
      */
-    public void trackManyFrom(int principal, long source, long[] keys, long nowMs, long[] decisions) {
+    public void trackManyFrom(Principal principal, long source, long[] keys, long nowMs, long[] decisions) {
         ensureSameLength(keys, decisions);
         trackManyFrom(principal, source, keys, 0, keys.length, nowMs, decisions);
     }
 
     /**
-     * Does the same as {@link #trackMany(int, long[], int, int, long, long[])} for keys that all
-     * come from one source.
+     * Does the same as {@link #trackMany(Principal, long[], int, int, long, long[])} for keys that
+     * all come from one source.
      */
     public void trackManyFrom(
-            int principal, long source, long[] keys, int offset, int count, long nowMs, long[] decisions) {
+            Principal principal, long source, long[] keys, int offset, int count, long nowMs, long[] decisions) {
         ensureWithin(keys, decisions, offset, count);
-        long handle = openHandle();
+        long handle = openHandle(nowMs);
         try {
-            NativeEngine.trackManyFrom(handle, principal, source, keys, offset, offset + count, nowMs, decisions);
+            NativeEngine.trackManyFrom(
+                    handle, principal, principal.handle(), source, keys, offset, offset + count, nowMs, decisions);
         } finally {
             Reference.reachabilityFence(this);
         }
     }
 
     /**
-     * Looks an ID up without charging for it: Known, New, Stale, or Fault. For a Known ID this
+     * Looks an ID up without charging for it: Known, New, or Fault. For a Known ID this
      * counts as a use. A New one is not recorded. For callers that have another way to tell whether
      * a New ID should be charged.
      *
      * @return a packed {@link Decision}
      */
-    public long touch(int principal, long pid, long nowMs) {
-        long handle = openHandle();
+    public long touch(Principal principal, long pid, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
-            return unlessClosed(NativeEngine.touch(handle, principal, pid, nowMs));
+            return unlessClosed(NativeEngine.touch(handle, principal, principal.handle(), pid, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
     }
 
     /**
-     * Records an ID without charging for it: Known, Stale, or Fault.
+     * Records an ID without charging for it: Known, Fault, or Throttled for {@link
+     * Refusal#OVERFLOW}.
      *
      * @return a packed {@link Decision}
      */
-    public long remember(int principal, long pid, long nowMs) {
-        long handle = openHandle();
+    public long remember(Principal principal, long pid, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
-            return unlessClosed(NativeEngine.remember(handle, principal, pid, nowMs));
+            return unlessClosed(NativeEngine.remember(handle, principal, principal.handle(), pid, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -269,12 +270,13 @@ public final class Tollgate extends NativeObject {
      * that let an ID wait instead of refusing it.
      *
      * @param ahead 0 or more
-     * @return 0 for at once, and after an internal error; {@link #STALE} for a stale handle
+     * @return 0 for at once, and after an internal error
      */
-    public long waitMs(int principal, int ahead, long nowMs) {
-        long handle = openHandle();
+    public long waitMs(Principal principal, int ahead, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
-            return NativeAnswers.waitMs(unlessClosed(NativeEngine.waitMs(handle, principal, ahead, nowMs)));
+            return NativeAnswers.waitMs(
+                    unlessClosed(NativeEngine.waitMs(handle, principal, principal.handle(), ahead, nowMs)));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -284,10 +286,11 @@ public final class Tollgate extends NativeObject {
      * Does the same as {@link #waitMs} for {@link #trackFrom}, where {@code ahead} others of the
      * same source come first. If there are any, the time is an estimate.
      */
-    public long waitMsFrom(int principal, long source, int ahead, long nowMs) {
-        long handle = openHandle();
+    public long waitMsFrom(Principal principal, long source, int ahead, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
-            return NativeAnswers.waitMs(unlessClosed(NativeEngine.waitMsFrom(handle, principal, source, ahead, nowMs)));
+            return NativeAnswers.waitMs(
+                    unlessClosed(NativeEngine.waitMsFrom(handle, principal, principal.handle(), source, ahead, nowMs)));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -297,13 +300,13 @@ public final class Tollgate extends NativeObject {
      * Ends an active key, such as a session at its logout. Its place under the key limit is free at
      * once. The quota gets no token back.
      *
-     * @return false if it did nothing: the key is not active, the handle is stale, or the key is in
-     *     a Bloom filter. Only a principal that had more than 64 keys without a key limit has one
+     * @return false if it did nothing: the key is not active, or the key is in a Bloom filter. Only
+     *     a principal that had more than 64 keys without a key limit has one
      */
-    public boolean forget(int principal, long key, long nowMs) {
-        long handle = openHandle();
+    public boolean forget(Principal principal, long key, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
-            return NativeEngine.forget(handle, principal, key, nowMs);
+            return NativeEngine.forget(handle, principal, principal.handle(), key, nowMs);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -314,39 +317,30 @@ public final class Tollgate extends NativeObject {
      * arguments. If both the quota and the key limit refuse, the result is the one with the longer
      * wait. Changes nothing.
      */
-    public Refusal refusal(int principal, long key, long nowMs) {
+    public Refusal refusal(Principal principal, long key, long nowMs) {
         return refusal(principal, false, 0, key, nowMs);
     }
 
-    /** Does the same as {@link #refusal(int, long, long)} for {@link #trackFrom}. */
-    public Refusal refusal(int principal, long source, long key, long nowMs) {
+    /** Does the same as {@link #refusal(Principal, long, long)} for {@link #trackFrom}. */
+    public Refusal refusal(Principal principal, long source, long key, long nowMs) {
         return refusal(principal, true, source, key, nowMs);
     }
 
-    private Refusal refusal(int principal, boolean hasSource, long source, long key, long nowMs) {
-        long handle = openHandle();
+    private Refusal refusal(Principal principal, boolean hasSource, long source, long key, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
-            return Refusal.values()[NativeEngine.refusal(handle, principal, hasSource, source, key, nowMs)];
+            return Refusal.values()[
+                    NativeEngine.refusal(handle, principal, principal.handle(), hasSource, source, key, nowMs)];
         } finally {
             Reference.reachabilityFence(this);
         }
     }
 
-    /** Returns whether the ID is known; false for a stale handle. Changes nothing. */
-    public boolean contains(int principal, long pid, long nowMs) {
-        long handle = openHandle();
+    /** Returns whether the ID is known. Changes nothing. */
+    public boolean contains(Principal principal, long pid, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
-            return unlessClosed(NativeEngine.contains(handle, principal, pid, nowMs));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
-    }
-
-    /** Returns whether the handle still stands for its principal. */
-    public boolean isLive(int principal) {
-        long handle = openHandle();
-        try {
-            return unlessClosed(NativeEngine.isLive(handle, principal));
+            return unlessClosed(NativeEngine.contains(handle, principal, principal.handle(), pid, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -361,8 +355,8 @@ public final class Tollgate extends NativeObject {
      * @throws IllegalArgumentException names the setting, its value and its range
      */
     public void setQuota(String principal, double perHour, double burst, long nowMs) {
-        Objects.requireNonNull(principal, "principal");
-        long handle = openHandle();
+        checkName(principal);
+        long handle = openHandle(nowMs);
         try {
             NativeEngine.setQuota(handle, principal, perHour, burst, nowMs);
         } finally {
@@ -375,8 +369,8 @@ public final class Tollgate extends NativeObject {
      * and its key limit still holds. A later quota starts with the tokens that the last one left.
      */
     public void setUnlimited(String principal, long nowMs) {
-        Objects.requireNonNull(principal, "principal");
-        long handle = openHandle();
+        checkName(principal);
+        long handle = openHandle(nowMs);
         try {
             NativeEngine.setUnlimited(handle, principal, nowMs);
         } finally {
@@ -386,8 +380,8 @@ public final class Tollgate extends NativeObject {
 
     /** Removes a principal's own quota, so that the default one applies. */
     public void clearQuota(String principal, long nowMs) {
-        Objects.requireNonNull(principal, "principal");
-        long handle = openHandle();
+        checkName(principal);
+        long handle = openHandle(nowMs);
         try {
             NativeEngine.clearQuota(handle, principal, nowMs);
         } finally {
@@ -401,7 +395,7 @@ public final class Tollgate extends NativeObject {
      * @throws IllegalArgumentException names the setting, its value and its range
      */
     public void setDefaultQuota(double perHour, double burst, long nowMs) {
-        long handle = openHandle();
+        long handle = openHandle(nowMs);
         try {
             NativeEngine.setDefaultQuota(handle, perHour, burst, nowMs);
         } finally {
@@ -411,7 +405,7 @@ public final class Tollgate extends NativeObject {
 
     /** Removes the default quota: principals without one of their own have no limit. */
     public void clearDefaultQuota(long nowMs) {
-        long handle = openHandle();
+        long handle = openHandle(nowMs);
         try {
             NativeEngine.clearDefaultQuota(handle, nowMs);
         } finally {
@@ -430,8 +424,8 @@ public final class Tollgate extends NativeObject {
      * @throws IllegalStateException if there is no room for another principal's settings
      */
     public void setKeyLimit(String principal, long keys, long nowMs) {
-        Objects.requireNonNull(principal, "principal");
-        long handle = openHandle();
+        checkName(principal);
+        long handle = openHandle(nowMs);
         try {
             NativeEngine.setKeyLimit(handle, principal, keys, nowMs);
         } finally {
@@ -441,8 +435,8 @@ public final class Tollgate extends NativeObject {
 
     /** Removes a principal's own key limit, so that the default one applies. */
     public void clearKeyLimit(String principal, long nowMs) {
-        Objects.requireNonNull(principal, "principal");
-        long handle = openHandle();
+        checkName(principal);
+        long handle = openHandle(nowMs);
         try {
             NativeEngine.clearKeyLimit(handle, principal, nowMs);
         } finally {
@@ -457,7 +451,7 @@ public final class Tollgate extends NativeObject {
      * @throws IllegalArgumentException if {@code keys} is negative
      */
     public void setDefaultKeyLimit(long keys, long nowMs) {
-        long handle = openHandle();
+        long handle = openHandle(nowMs);
         try {
             NativeEngine.setDefaultKeyLimit(handle, keys, nowMs);
         } finally {
@@ -466,13 +460,13 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Returns the key limit in force for a principal, {@link #NO_KEY_LIMIT}, or {@link #STALE}.
+     * Returns the key limit in force for a principal, or {@link #NO_KEY_LIMIT}.
      * {@link TollgateStats#livePids} says how many keys it has.
      */
-    public long keyLimit(int principal) {
+    public long keyLimit(Principal principal) {
         long handle = openHandle();
         try {
-            return NativeEngine.keyLimit(handle, principal);
+            return NativeEngine.keyLimit(handle, principal, principal.handle());
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -485,7 +479,7 @@ public final class Tollgate extends NativeObject {
      * @return the number of dropped principals
      */
     public int sweep(long nowMs) {
-        long handle = openHandle();
+        long handle = openHandle(nowMs);
         try {
             return NativeEngine.sweep(handle, nowMs);
         } finally {
@@ -493,9 +487,12 @@ public final class Tollgate extends NativeObject {
         }
     }
 
-    /** Returns the counts of one principal; null if its handle is stale. */
-    public TollgateStats stats(int principal, long nowMs) {
-        long handle = openHandle();
+    /**
+     * Returns the counts of one principal. They start anew once the engine has dropped the idle
+     * principal, and until its next key it takes 0 {@link TollgateStats#bytes}.
+     */
+    public TollgateStats stats(Principal principal, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
             return NativeAnswers.stats(handle, principal, nowMs);
         } finally {
@@ -505,10 +502,10 @@ public final class Tollgate extends NativeObject {
 
     /**
      * Returns the sources that brought the most new IDs of a principal, at most 64, the heaviest
-     * first; null if the principal's handle is stale.
+     * first.
      */
-    public List<SourceCount> sources(int principal, long nowMs) {
-        long handle = openHandle();
+    public List<SourceCount> sources(Principal principal, long nowMs) {
+        long handle = openHandle(nowMs);
         try {
             return NativeAnswers.sources(handle, principal, nowMs);
         } finally {
@@ -538,7 +535,7 @@ public final class Tollgate extends NativeObject {
 
     /** Returns the counts of all principals together. */
     public TollgateTotals totals(long nowMs) {
-        long handle = openHandle();
+        long handle = openHandle(nowMs);
         try {
             return NativeAnswers.totals(handle, nowMs);
         } finally {
@@ -546,21 +543,11 @@ public final class Tollgate extends NativeObject {
         }
     }
 
-    /** Returns the names of the live principals, in no particular order. */
+    /** Returns the names of the principals that have a place, in no particular order. */
     public String[] principals() {
         long handle = openHandle();
         try {
             return NativeEngine.principals(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
-    }
-
-    /** Returns the name of a principal; null if its handle is stale. */
-    public String name(int principal) {
-        long handle = openHandle();
-        try {
-            return NativeEngine.name(handle, principal);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -575,7 +562,7 @@ public final class Tollgate extends NativeObject {
      *     stays usable
      */
     public byte[] snapshot(long nowMs) {
-        long handle = openHandle();
+        long handle = openHandle(nowMs);
         try {
             return NativeEngine.snapshot(handle, nowMs);
         } finally {
@@ -593,7 +580,7 @@ public final class Tollgate extends NativeObject {
      */
     public void writeSnapshot(Path file, long nowMs) throws IOException {
         String path = file.toFile().getPath();
-        long handle = openHandle();
+        long handle = openHandle(nowMs);
         try {
             NativeEngine.writeSnapshot(handle, path, nowMs);
         } finally {
@@ -606,6 +593,26 @@ public final class Tollgate extends NativeObject {
     public void close() {
         super.close();
         closeNative(NativeEngine::close);
+    }
+
+    /** Returns the address of the engine, for a call at this time. */
+    private long openHandle(long nowMs) {
+        checkTime(nowMs);
+        return openHandle();
+    }
+
+    private static void checkTime(long nowMs) {
+        if (nowMs < 0 || nowMs > MAX_TIME_MS) {
+            throw new IllegalArgumentException(
+                    "nowMs = " + nowMs + ": must be 0 to " + MAX_TIME_MS + " (milliseconds)");
+        }
+    }
+
+    /** The library keeps names as UTF-8, in which two such names would be the same. */
+    private static void checkName(String principal) {
+        if (KeyBytes.hasUnpairedSurrogate(Objects.requireNonNull(principal, "principal"))) {
+            throw new IllegalArgumentException("the name of a principal must not have an unpaired surrogate");
+        }
     }
 
     /** A call that {@link #close} has overtaken looks like a fault, and must throw instead. */

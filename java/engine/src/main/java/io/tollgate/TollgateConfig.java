@@ -185,8 +185,8 @@ public final class TollgateConfig {
         }
 
         /**
-         * Sets the number of principals with a quota each. Further ones share one quota. Default:
-         * 10,000.
+         * Sets the maximum number of principals. The keys of further ones are refused for {@link
+         * Refusal#OVERFLOW}, until another principal has gone idle. Default: 10,000.
          */
         public Builder maxPrincipals(int count) {
             maxPrincipals = count;

@@ -5,9 +5,9 @@ package io.tollgate;
  * The engine's counts for all principals together.
  *
  * @param stats Sums over all principals. The counters include dropped ones.
- * @param principals Principals remembered now. The overflow principal does not count.
+ * @param principals Principals remembered now.
  * @param overflowInterns Times that a principal found no room. There was no slot or no memory for
- *     the name, so {@code intern} returned the overflow principal.
+ *     the name, so its key was refused.
  * @param evictedLayers Layers that were forgotten early to stay within {@code maxMemoryBytes}.
  *     Their keys count as new again.
  * @param memoryBytes Bytes that the whole engine holds now, never more than {@code maxMemoryBytes}.

@@ -14,7 +14,7 @@ import java.util.Objects;
  * }</pre>
  *
  * <p>Times are milliseconds from any origin. A time before the start of the newest sample counts as
- * that start, and a negative one as 0. Closing works as in {@link Tollgate}.
+ * that start, and a negative one throws. Closing works as in {@link Tollgate}.
  */
 public final class WindowedRate extends NativeObject {
     /** When a sample starts, and how long it counts. The native side has the same order. */
@@ -61,6 +61,7 @@ public final class WindowedRate extends NativeObject {
      * @throws IllegalArgumentException for an amount below 0
      */
     public void record(long amount, long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         ensureNotNegative("amount", amount);
         long handle = openHandle();
         try {
@@ -72,6 +73,7 @@ public final class WindowedRate extends NativeObject {
 
     /** Returns the events per second, over {@link #windowMs}. Changes nothing. */
     public double perSecond(long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         long handle = openHandle();
         try {
             return perSecond(handle, nowMs);
@@ -82,6 +84,7 @@ public final class WindowedRate extends NativeObject {
 
     /** Returns the time over which {@link #perSecond} measures, in milliseconds, at least 1. */
     public long windowMs(long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         long handle = openHandle();
         try {
             return windowMs(handle, nowMs);
@@ -99,6 +102,7 @@ public final class WindowedRate extends NativeObject {
      *     and the limit is not above 0
      */
     public long throttleMs(double perSecondLimit, long nowMs) {
+        ensureNotNegative("nowMs", nowMs);
         long handle = openHandle();
         try {
             return throttleMs(handle, perSecondLimit, nowMs);

@@ -19,8 +19,8 @@
  * <p>Vocabulary:
  * <dl>
  *   <dt>principal</dt><dd>the owner of keys, such as a tenant or a user.
- *   {@link io.tollgate.Tollgate#intern} turns its name into an {@code int} handle for the other
- *   calls.</dd>
+ *   {@link io.tollgate.Tollgate#intern} turns its name into a {@link io.tollgate.Principal} for the
+ *   other calls.</dd>
  *   <dt>ID</dt><dd>the key: any {@code long}, such as the number of a session.
  *   {@link io.tollgate.Tollgate#keyOf(String)} makes one of a string.</dd>
  *   <dt>window</dt><dd>how long an ID stays known at most after its last use. It is cut into
@@ -39,10 +39,11 @@
  *
  * <p>The engine has no clock. Each call takes the time in milliseconds, from any origin that stays
  * the same for one object, such as {@code System.nanoTime() / 1_000_000} since the program's start.
- * A late time counts as the latest one, and a negative time as 0. A time that is more than a year
- * ahead is ignored. If the clock is set back, the engine goes on with the new time after at most
- * fifteen minutes, or after six calls on a host that calls seldom. {@link
- * io.tollgate.TollgateTotals#timeJumps} counts such jumps.
+ * A negative time throws, and so does one above {@link io.tollgate.Tollgate#MAX_TIME_MS}.
+ * A late time counts as the latest one. A time that is more than a year ahead is ignored. If the
+ * clock is set back, the engine goes on with the new time after at most fifteen minutes, or after
+ * six calls on a host that calls seldom. {@link io.tollgate.TollgateTotals#timeJumps} counts such
+ * jumps.
  *
  * <p>The engine is native code, from this jar or from a given file; see
  * {@link io.tollgate.TollgateConfig}. The library stays mapped (0.8 MB) until the threads that

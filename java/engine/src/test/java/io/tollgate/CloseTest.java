@@ -41,7 +41,7 @@ class CloseTest {
         for (int round = 0; round < 100; round++) {
             Tollgate gate =
                     Tollgate.create(TollgateConfig.builder().maxPrincipals(1).build());
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             gate.track(alice, 1, 0);
             closeBeside(gate, "this Tollgate is closed", () -> {
                 assertEquals(Decision.KNOWN, gate.track(alice, 1, 0));

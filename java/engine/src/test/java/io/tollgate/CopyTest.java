@@ -90,6 +90,38 @@ class CopyTest {
         }
     }
 
+    @Test
+    void a_copy_of_a_principal_stands_for_its_name() throws Exception {
+        try (Tollgate gate = Tollgate.create(TollgateConfig.builder().build())) {
+            Principal alice = gate.intern("alice", 0);
+            Principal bob = gate.intern("bob", 0);
+            gate.track(alice, 1, 0);
+            gate.track(bob, 2, 0);
+            // In a copy from another process, the handle may be that of any principal here.
+            Principal foreign = stored(alice);
+            Field handle = Principal.class.getDeclaredField("handle");
+            handle.setAccessible(true);
+            handle.setLong(foreign, bob.handle());
+            for (Principal copy : List.of(foreign, stored(alice), kryo().copy(alice), kryo().copyShallow(alice))) {
+                assertEquals(alice, copy);
+                assertFalse(gate.contains(copy, 2, 0));
+                assertEquals(Decision.KNOWN, gate.track(copy, 1, 0));
+            }
+        }
+    }
+
+    @Test
+    void a_principal_without_a_name_throws() {
+        Principal empty = kryo().newInstance(Principal.class);
+        try (Tollgate gate = Tollgate.create(TollgateConfig.builder().build())) {
+            assertThrows(RuntimeException.class, () -> gate.track(empty, 1, 0));
+            assertThrows(RuntimeException.class, () -> gate.trackMany(empty, new long[600], 0, new long[600]));
+            assertThrows(RuntimeException.class, () -> gate.stats(empty, 0));
+            assertThrows(RuntimeException.class, () -> gate.sources(empty, 0));
+            assertEquals(0, gate.principals().length);
+        }
+    }
+
     /** A copy from another process has a slot that is free here, taken, or beyond the table. */
     @Test
     void no_value_of_a_field_leads_to_native_memory() throws Exception {
@@ -202,6 +234,8 @@ class CopyTest {
                         List.of("name"),
                         Path.class,
                         directory.resolve("saved"),
+                        Principal.class,
+                        new Principal("name", 0),
                         BiConsumer.class,
                         visitor)
                 .get(type);

@@ -9,13 +9,12 @@ import org.junit.jupiter.api.Test;
 class DecisionTest {
     @Test
     void each_kind_reads_as_itself_alone() {
-        int[] kinds = {Decision.KNOWN, Decision.ADMITTED, Decision.THROTTLED, Decision.STALE, Decision.NEW, Decision.FAULT};
+        int[] kinds = {Decision.KNOWN, Decision.ADMITTED, Decision.THROTTLED, Decision.NEW, Decision.FAULT};
         for (int kind : kinds) {
             assertEquals(kind, Decision.kind(kind));
             assertEquals(kind == Decision.KNOWN, Decision.isKnown(kind));
             assertEquals(kind == Decision.ADMITTED, Decision.isAdmitted(kind));
             assertEquals(kind == Decision.THROTTLED, Decision.isThrottled(kind));
-            assertEquals(kind == Decision.STALE, Decision.isStale(kind));
             assertEquals(kind == Decision.NEW, Decision.isNew(kind));
             assertEquals(kind == Decision.FAULT, Decision.isFault(kind));
         }
@@ -23,6 +22,7 @@ class DecisionTest {
 
     @Test
     void a_kind_of_a_later_version_reads_as_a_fault() {
+        assertTrue(Decision.isFault(3));
         assertTrue(Decision.isFault(5));
         assertTrue(Decision.isFault(254));
         assertFalse(Decision.isFault(4));
@@ -40,7 +40,6 @@ class DecisionTest {
         assertEquals("known", Decision.toString(Decision.KNOWN));
         assertEquals("admitted", Decision.toString(Decision.ADMITTED));
         assertEquals("throttled for 120 ms", Decision.toString(120L << 32 | Decision.THROTTLED));
-        assertEquals("stale", Decision.toString(Decision.STALE));
         assertEquals("new", Decision.toString(Decision.NEW));
         assertEquals("fault", Decision.toString(Decision.FAULT));
     }

@@ -27,6 +27,16 @@ class GcraTest {
     }
 
     @Test
+    void times_below_zero_are_refused() {
+        assertThrows(IllegalArgumentException.class, () -> Gcra.full(1, 1, -1));
+        try (Gcra bucket = Gcra.full(1, 1, 0)) {
+            assertThrows(IllegalArgumentException.class, () -> bucket.charge(Long.MIN_VALUE));
+            assertThrows(IllegalArgumentException.class, () -> bucket.tokens(-1));
+            assertEquals(1.0, bucket.tokens(0));
+        }
+    }
+
+    @Test
     void after_close_every_call_throws() {
         Gcra bucket = Gcra.full(1, 1, 0);
         bucket.close();

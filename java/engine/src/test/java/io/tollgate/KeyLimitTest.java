@@ -31,7 +31,7 @@ class KeyLimitTest {
     @Test
     void a_key_that_ends_makes_room_and_a_refusal_has_its_reason() {
         try (Tollgate gate = Tollgate.create(config().defaultKeyLimit(1).build())) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             assertEquals(Refusal.NONE, gate.refusal(alice, 1, 0));
             gate.track(alice, 1, 0);
             assertEquals(Refusal.KEY_LIMIT, gate.refusal(alice, 2, 0));
@@ -42,14 +42,14 @@ class KeyLimitTest {
             gate.forget(alice, 2, 0);
             assertEquals(Refusal.QUOTA, gate.refusal(alice, 3, 0));
             gate.track(gate.intern("bob", 0), 1, 0);
-            assertEquals(Refusal.OVERFLOW, gate.refusal(Tollgate.OVERFLOW, 2, 0));
+            assertEquals(Refusal.OVERFLOW, gate.refusal(gate.intern("carol", 0), 2, 0));
         }
     }
 
     @Test
     void a_full_memory_refuses_new_keys_and_says_so() {
         try (Tollgate gate = Tollgate.create(config().defaultKeyLimit(1_000_000).build())) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             long key = 0;
             while (!Decision.isThrottled(gate.track(alice, key, 0))) {
                 key++;
@@ -66,7 +66,7 @@ class KeyLimitTest {
     @Test
     void limits_change_while_the_engine_runs() {
         try (Tollgate gate = Tollgate.create(TollgateConfig.builder().build())) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             assertEquals(Tollgate.NO_KEY_LIMIT, gate.keyLimit(alice));
             gate.setDefaultKeyLimit(0, 0);
             assertEquals(Decision.THROTTLED, track(gate, "a", 0));
@@ -82,7 +82,7 @@ class KeyLimitTest {
             assertThrows(IllegalArgumentException.class, () -> gate.setKeyLimit("alice", -1, 0));
             assertThrows(IllegalArgumentException.class, () -> gate.setDefaultKeyLimit(Long.MIN_VALUE, 0));
             gate.sweep(3 * HOUR);
-            assertEquals(Tollgate.STALE, gate.keyLimit(alice));
+            assertEquals(0, gate.keyLimit(alice), "the default holds for a dropped principal");
         }
     }
 

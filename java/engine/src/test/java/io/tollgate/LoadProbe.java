@@ -64,7 +64,7 @@ final class LoadProbe {
                     builder.nativeLibrary(Path.of(file));
                 }
                 try (Tollgate gate = Tollgate.create(builder.build())) {
-                    int principal = gate.intern("probe", 0);
+                    Principal principal = gate.intern("probe", 0);
                     return Decision.isAdmitted(gate.track(principal, 1, 0));
                 }
         }

@@ -31,8 +31,8 @@ class ManyKeysTest {
         Set<Integer> kinds = new HashSet<>();
         try (Tollgate single = twin();
                 Tollgate many = twin()) {
-            int ofSingle = single.intern("alice", 0);
-            int ofMany = many.intern("alice", 0);
+            Principal ofSingle = single.intern("alice", 0);
+            Principal ofMany = many.intern("alice", 0);
             long now = 0;
             for (int count : new int[] {0, 1, 63, 64, 65, 255, 256, 257, 1000}) {
                 now += 1000;
@@ -61,7 +61,7 @@ class ManyKeysTest {
     @Test
     void the_short_forms_take_the_whole_arrays() {
         try (Tollgate gate = twin()) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             long[] decisions = new long[2];
             gate.trackMany(alice, new long[] {1, 2}, 0, decisions);
             assertArrayEquals(new long[] {Decision.ADMITTED, Decision.ADMITTED}, decisions);
@@ -74,7 +74,7 @@ class ManyKeysTest {
     @Test
     void wrong_arrays_are_refused_before_anything_is_decided() {
         try (Tollgate gate = twin()) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             long[] keys = LongStream.range(0, 300).toArray();
             long[] shorter = new long[299];
             assertThrows(NullPointerException.class, () -> gate.trackMany(alice, null, 0, keys));
@@ -94,25 +94,48 @@ class ManyKeysTest {
     }
 
     @Test
-    void stale_handles_faults_and_a_closed_engine_are_answered_as_for_one_key() {
+    void dropped_principals_faults_and_a_closed_engine_are_answered_as_for_one_key() {
         Tollgate gate = twin();
-        int alice = gate.intern("alice", 0);
+        Principal alice = gate.intern("alice", 0);
         long[] keys = {1, 2};
         long[] decisions = new long[2];
-        gate.sweep(3 * HOUR);
+        gate.trackMany(alice, keys, 0, decisions);
+        assertEquals(1, gate.sweep(3 * HOUR));
         gate.trackMany(alice, keys, 3 * HOUR, decisions);
-        assertArrayEquals(new long[] {Decision.STALE, Decision.STALE}, decisions);
-        NativeEngine.trackMany(0, alice, keys, 0, 2, 0, decisions);
+        assertArrayEquals(new long[] {Decision.ADMITTED, Decision.ADMITTED}, decisions);
+        NativeEngine.trackMany(0, alice, alice.handle(), keys, 0, 2, 0, decisions);
         assertArrayEquals(new long[] {Decision.FAULT, Decision.FAULT}, decisions);
         gate.close();
         assertThrows(IllegalStateException.class, () -> gate.trackMany(alice, keys, 0, decisions));
         assertThrows(IllegalStateException.class, () -> gate.trackManyFrom(alice, 7, keys, 0, decisions));
     }
 
+    /** The library takes 256 keys at a time, and finds the principal anew for each chunk. */
+    @Test
+    void a_dropped_principal_keeps_its_quota_over_many_chunks() {
+        try (Tollgate single = twin();
+                Tollgate many = twin()) {
+            Principal ofSingle = single.intern("alice", 0);
+            Principal ofMany = many.intern("alice", 0);
+            single.track(ofSingle, 0, 0);
+            many.track(ofMany, 0, 0);
+            assertEquals(2, single.sweep(3 * HOUR) + many.sweep(3 * HOUR));
+
+            long[] keys =
+                    LongStream.range(0, 100 * 256 + 1).map(key -> key % 1_000).toArray();
+            long[] expected = LongStream.of(keys)
+                    .map(key -> single.track(ofSingle, key, 3 * HOUR))
+                    .toArray();
+            many.trackMany(ofMany, keys, 3 * HOUR, keys);
+            assertArrayEquals(expected, keys);
+            assertEquals(400, many.stats(ofMany, 3 * HOUR).admitted());
+        }
+    }
+
     @Test
     void a_call_allocates_nothing() {
         try (Tollgate gate = twin()) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             long[] keys = LongStream.range(0, 600).toArray();
             long[] decisions = new long[keys.length];
             Runnable calls = () -> {

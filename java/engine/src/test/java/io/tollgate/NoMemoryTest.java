@@ -45,7 +45,7 @@ class NoMemoryTest {
                 .maxMemoryBytes(1 << 30)
                 .build();
         Tollgate gate = Tollgate.create(config);
-        int last = 0;
+        Principal last = null;
         for (int i = 0; i < PRINCIPALS; i++) {
             last = gate.intern("tenant-" + i, 0);
             for (long key = 0; key < 100; key++) {

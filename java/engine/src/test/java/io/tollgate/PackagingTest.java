@@ -37,7 +37,8 @@ class PackagingTest {
     void a_jlink_image_runs_without_kafka() throws Exception {
         Path app = compile(path(jar), "requires tollgate.engine;", """
                 var gate = io.tollgate.Tollgate.create(io.tollgate.TollgateConfig.builder().build());
-                System.out.println(gate.name(gate.intern("alice", 0)));
+                gate.track(gate.intern("alice", 0), 1, 0);
+                System.out.println(gate.principals()[0]);
                 """);
         Path image = directory.resolve("image");
         tool("jlink", "--module-path", path(jar, app), "--add-modules", "app", "--output", image);

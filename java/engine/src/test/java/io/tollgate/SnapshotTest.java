@@ -21,11 +21,11 @@ class SnapshotTest {
         return TollgateConfig.builder().defaultQuota(10_000, 1.0);
     }
 
-    /** Alice has a layer, and Bob has no key. */
+    /** Alice has a layer, and Bob has one key. */
     private static Tollgate filled() {
         Tollgate gate = Tollgate.create(settings().build());
-        int alice = gate.intern("alice", 0);
-        gate.intern("bob", 0);
+        Principal alice = gate.intern("alice", 0);
+        gate.remember(gate.intern("bob", 0), 1, 0);
         for (int key = 0; key < KEYS; key++) {
             gate.track(alice, gate.keyOf("key " + key), 0);
         }
@@ -36,7 +36,7 @@ class SnapshotTest {
         try (Tollgate gate = restored.engine()) {
             TollgateStats before = old.totals(0).stats();
             assertEquals(new Restored(gate, 2, before.layers(), 0, 0), restored);
-            int alice = gate.intern("alice", 2_000);
+            Principal alice = gate.intern("alice", 2_000);
             assertEquals(before.admitted(), gate.stats(alice, 2_000).admitted());
             for (int key = 0; key < KEYS; key++) {
                 assertTrue(gate.contains(alice, gate.keyOf("key " + key), 2_000));
@@ -48,6 +48,21 @@ class SnapshotTest {
     void keys_and_counts_come_back_from_bytes() throws IOException {
         try (Tollgate old = filled()) {
             assertKnowsAll(Tollgate.restore(settings().build(), old.snapshot(1_000), 2_000), old);
+        }
+    }
+
+    @Test
+    void a_principal_of_the_old_engine_stands_for_its_name_in_the_restored_one() throws IOException {
+        try (Tollgate old = filled();
+                Tollgate gate =
+                        Tollgate.restore(settings().build(), old.snapshot(0), 0).engine()) {
+            Principal alice = old.intern("alice", 0);
+            Principal bob = old.intern("bob", 0);
+            assertEquals(Decision.KNOWN, gate.track(alice, gate.keyOf("key 0"), 0));
+            assertEquals(Decision.KNOWN, gate.track(bob, 1, 0));
+            assertEquals(Decision.ADMITTED, gate.track(bob, 2, 0));
+            assertEquals(Decision.NEW, old.touch(bob, 2, 0), "the old engine has its own bob");
+            assertEquals(Decision.KNOWN, old.touch(bob, 1, 0));
         }
     }
 

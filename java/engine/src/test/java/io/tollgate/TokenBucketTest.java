@@ -32,9 +32,20 @@ class TokenBucketTest {
     @Test
     void meaningless_amounts_do_no_harm() {
         try (TokenBucket bucket = TokenBucket.full(1, 10, 0)) {
-            assertEquals(0, bucket.charge(Double.NaN, Long.MIN_VALUE));
+            assertEquals(0, bucket.charge(Double.NaN, 0));
             assertEquals(0, bucket.charge(-5, 0));
-            assertEquals(10.0, bucket.tokens(-1));
+            assertEquals(10.0, bucket.tokens(0));
+        }
+    }
+
+    @Test
+    void times_below_zero_are_refused() {
+        assertThrows(IllegalArgumentException.class, () -> TokenBucket.full(1, 10, -1));
+        try (TokenBucket bucket = TokenBucket.full(1, 10, 0)) {
+            assertThrows(IllegalArgumentException.class, () -> bucket.charge(1, Long.MIN_VALUE));
+            assertThrows(IllegalArgumentException.class, () -> bucket.chargeStrict(1, -1));
+            assertThrows(IllegalArgumentException.class, () -> bucket.tokens(-1));
+            assertEquals(10.0, bucket.tokens(0));
         }
     }
 

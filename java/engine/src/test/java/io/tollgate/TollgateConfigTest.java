@@ -94,7 +94,7 @@ class TollgateConfigTest {
                 .monotonicClock(isMonotonic)
                 .build();
         try (Tollgate gate = Tollgate.create(config)) {
-            int alice = gate.intern("alice", 2 * day);
+            Principal alice = gate.intern("alice", 2 * day);
             gate.track(alice, 0, 2 * day);
             for (long minute = 1; minute <= 180; minute++) {
                 gate.track(alice, minute, day + minute * 60_000);
@@ -126,12 +126,12 @@ class TollgateConfigTest {
                 .seed(1)
                 .build();
         try (Tollgate gate = Tollgate.create(config)) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             assertEquals(Decision.ADMITTED, Decision.kind(gate.track(alice, 1, 0)));
             long decision = gate.track(alice, 2, 0);
             assertEquals(Decision.THROTTLED, Decision.kind(decision), "60 per hour are one per window of a minute");
             assertEquals(true, Decision.retryAfterMs(decision) <= 7, () -> Decision.toString(decision));
-            gate.intern("bob", 0);
+            gate.track(gate.intern("bob", 0), 1, 0);
             assertEquals(1, gate.totals(0).overflowInterns(), "one principal fits");
             assertEquals(true, gate.contains(alice, 1, 39_999), "known for a window less a layer");
             assertEquals(false, gate.contains(alice, 1, 60_001), "forgotten after a window");

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 /** Calls allocate nothing, and unreachable engines are freed. */
 class TollgateMemoryTest {
-    private static long run(Tollgate gate, int alice, int calls, long firstNew) {
+    private static long run(Tollgate gate, Principal alice, int calls, long firstNew) {
         long sum = 0;
         for (int call = 0; call < calls; call++) {
             sum += gate.track(alice, call & 1023, 1);
@@ -15,19 +15,19 @@ class TollgateMemoryTest {
             sum += gate.touch(alice, call, 1);
             sum += gate.remember(alice, call & 1023, 1);
             sum += gate.contains(alice, call, 1) ? 1 : 0;
-            sum += gate.isLive(alice) ? 1 : 0;
         }
         return sum;
     }
 
     @Test
     void the_hot_calls_allocate_nothing() {
-        try (Tollgate gate = Tollgate.create(TollgateConfig.builder().defaultQuota(100_000, 1.0).build())) {
-            int alice = gate.intern("alice", 0);
+        try (Tollgate gate = Tollgate.create(
+                TollgateConfig.builder().defaultQuota(100_000, 1.0).build())) {
+            Principal alice = gate.intern("alice", 0);
             long[] sum = {run(gate, alice, 200_000, 1L << 32)};
             long[] first = {1L << 40};
             long allocated = Memory.allocated(() -> sum[0] += run(gate, alice, 1_000_000, first[0] += 1L << 32));
-            assertEquals(0, allocated, "bytes over six million calls, admitted, throttled and known");
+            assertEquals(0, allocated, "bytes over five million calls, admitted, throttled and known");
             assertTrue(sum[0] != 0 && gate.stats(alice, 1).throttled() > 0);
         }
     }
@@ -47,7 +47,7 @@ class TollgateMemoryTest {
         long held = 0;
         for (int engine = 0; engine < engines; engine++) {
             Tollgate gate = Tollgate.create(TollgateConfig.builder().build());
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             for (long pid = 0; pid < 20_000; pid++) {
                 gate.track(alice, pid, 0);
             }

@@ -4,10 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,6 +18,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The engine's behaviour as Java code sees it. */
 class TollgateTest {
@@ -34,7 +37,7 @@ class TollgateTest {
     @Test
     void admitted_once_then_known_and_throttled_beyond_the_quota() {
         try (Tollgate gate = limited(2)) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             assertEquals(Decision.ADMITTED, Decision.kind(gate.track(alice, 1, 0)));
             assertEquals(Decision.KNOWN, Decision.kind(gate.track(alice, 1, 0)));
             assertEquals(Decision.ADMITTED, Decision.kind(gate.track(alice, 2, 0)));
@@ -52,7 +55,7 @@ class TollgateTest {
                 .limiter(Limiter.WINDOWED)
                 .build();
         try (Tollgate gate = Tollgate.create(config)) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             long admitted = 0;
             for (long pid = 0; pid < 8_000; pid++) {
                 // The first eight at once; a bucket would admit another each second.
@@ -66,7 +69,7 @@ class TollgateTest {
     @Test
     void a_wait_is_told_in_milliseconds() {
         try (Tollgate gate = limited(10)) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             assertEquals(0, gate.waitMs(alice, 9, 0));
             assertEquals(HOUR / 5, gate.waitMs(alice, 11, 0));
             assertEquals(2_000 * HOUR, gate.waitMs(alice, 20_009, 0), "more than 32 bits");
@@ -78,26 +81,30 @@ class TollgateTest {
             assertTrue(Decision.isThrottled(gate.trackFrom(alice, 7, 10, waitMs / 2)));
             assertTrue(Decision.isAdmitted(gate.trackFrom(alice, 7, 10, waitMs)));
             gate.sweep(3 * HOUR);
-            assertEquals(Tollgate.STALE, gate.waitMs(alice, 0, 3 * HOUR));
-            assertEquals(Tollgate.STALE, gate.waitMsFrom(alice, 7, 0, 3 * HOUR));
+            assertEquals(HOUR / 5, gate.waitMs(alice, 11, 3 * HOUR), "as for a new principal");
+            assertEquals(0, gate.waitMsFrom(alice, 7, 0, 3 * HOUR));
         }
     }
 
     @Test
-    void a_handle_has_its_name_until_it_is_stale() {
+    void a_principal_keeps_its_name_and_equals_those_of_that_name() {
         try (Tollgate gate = unlimited()) {
             String name = "zo\u00eb \ud83d\ude00";
-            int handle = gate.intern(name, 0);
-            assertEquals(name, gate.name(handle));
-            gate.sweep(3 * HOUR);
-            assertNull(gate.name(handle));
+            Principal principal = gate.intern(name, 0);
+            gate.track(principal, 1, 0);
+            assertEquals(name, principal.name());
+            assertEquals(1, gate.sweep(3 * HOUR));
+            assertEquals(name, principal.name());
+            assertEquals(principal, gate.intern(name, 3 * HOUR));
+            assertEquals(principal.hashCode(), gate.intern(name, 3 * HOUR).hashCode());
+            assertNotEquals(principal, gate.intern("zoe", 3 * HOUR));
         }
     }
 
     @Test
     void every_long_is_a_pid() {
         try (Tollgate gate = unlimited()) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             for (long pid : new long[] {0, -1, Long.MIN_VALUE, Long.MAX_VALUE, 1L << 32}) {
                 assertEquals(Decision.ADMITTED, Decision.kind(gate.track(alice, pid, 0)), () -> "ID " + pid);
                 assertTrue(gate.contains(alice, pid, 0));
@@ -108,7 +115,7 @@ class TollgateTest {
     @Test
     void known_for_a_window_less_a_layer_and_forgotten_after_a_window() {
         try (Tollgate gate = unlimited()) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             assertEquals(Decision.ADMITTED, Decision.kind(gate.track(alice, 1, 1_000)));
             assertTrue(gate.contains(alice, 1, 1_000 + HOUR * 3 / 4));
             assertFalse(gate.contains(alice, 1, 1_001 + HOUR));
@@ -122,7 +129,7 @@ class TollgateTest {
         int keys = 10_000;
         ExecutorService pool = Executors.newFixedThreadPool(threads);
         try (Tollgate gate = unlimited()) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             CyclicBarrier start = new CyclicBarrier(threads);
             List<Future<int[]>> running = new ArrayList<>();
             for (int thread = 0; thread < threads; thread++) {
@@ -158,24 +165,61 @@ class TollgateTest {
     }
 
     @Test
-    void idle_principals_are_swept_and_their_handles_are_stale() {
+    void idle_principals_are_swept_and_come_back_with_their_next_key() {
         try (Tollgate gate = unlimited()) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             gate.track(alice, 1, 0);
             assertArrayEquals(new String[] {"alice"}, gate.principals());
             assertEquals(0, gate.sweep(HOUR / 4));
-            assertTrue(gate.isLive(alice));
+            assertTrue(gate.stats(alice, HOUR / 4).bytes() > 0);
             assertEquals(1, gate.sweep(3 * HOUR));
-            assertFalse(gate.isLive(alice));
-            assertEquals(0, gate.principals().length);
-            assertEquals(Decision.STALE, Decision.kind(gate.track(alice, 1, 3 * HOUR)));
-            assertEquals(Decision.STALE, Decision.kind(gate.touch(alice, 1, 3 * HOUR)));
-            assertEquals(Decision.STALE, Decision.kind(gate.remember(alice, 1, 3 * HOUR)));
+            assertEquals(Decision.NEW, Decision.kind(gate.touch(alice, 1, 3 * HOUR)));
             assertFalse(gate.contains(alice, 1, 3 * HOUR));
-            assertNull(gate.stats(alice, 3 * HOUR));
-            int again = gate.intern("alice", 3 * HOUR);
-            assertNotEquals(alice, again);
-            assertEquals(Decision.ADMITTED, Decision.kind(gate.track(again, 1, 3 * HOUR)));
+            assertEquals(0, gate.stats(alice, 3 * HOUR).bytes());
+            assertEquals(0, gate.stats(alice, 3 * HOUR).admitted());
+            assertEquals(0, gate.principals().length);
+            assertEquals(Decision.ADMITTED, Decision.kind(gate.track(alice, 1, 3 * HOUR)));
+
+            assertEquals(1, gate.sweep(6 * HOUR));
+            assertEquals(Decision.KNOWN, Decision.kind(gate.remember(alice, 1, 6 * HOUR)));
+            assertTrue(gate.contains(gate.intern("alice", 6 * HOUR), 1, 6 * HOUR));
+        }
+    }
+
+    @Test
+    void the_quota_holds_for_a_principal_that_floods_after_it_was_dropped() {
+        try (Tollgate gate = limited(100)) {
+            long nowMs = 1_800_000_000_000L;
+            Principal alice = gate.intern("alice", nowMs);
+            gate.track(alice, -1, nowMs);
+            for (int period = 0; period < 8; period++) {
+                nowMs += HOUR / 4;
+                gate.sweep(nowMs);
+            }
+            assertEquals(0, gate.principals().length);
+            int passed = 0;
+            for (long key = 0; key < 100_000; key++) {
+                passed += Decision.isThrottled(gate.track(alice, key, nowMs)) ? 0 : 1;
+            }
+            assertEquals(100, gate.stats(alice, nowMs).admitted());
+            assertTrue(passed <= 200, passed + " keys have passed, false positives included");
+        }
+    }
+
+    @Test
+    void reading_stats_creates_no_principal_and_keeps_none_alive() {
+        try (Tollgate gate = limited(10)) {
+            TollgateStats unused = gate.stats(gate.intern("bob", 0), 0);
+            assertEquals(0, unused.bytes());
+            assertEquals(10.0, unused.tokens());
+            assertEquals(0, gate.principals().length);
+
+            gate.track(gate.intern("alice", 0), 1, 0);
+            for (long nowMs = 0; nowMs <= 2 * HOUR; nowMs += 60_000) {
+                gate.stats(gate.intern("alice", nowMs), nowMs);
+                gate.sweep(nowMs);
+            }
+            assertEquals(0, gate.principals().length);
         }
     }
 
@@ -188,7 +232,7 @@ class TollgateTest {
                     .limiter(limiter)
                     .defaultQuota(3_600, 1.0)
                     .build())) {
-                int alice = gate.intern("alice", 0);
+                Principal alice = gate.intern("alice", 0);
                 assertEquals(0, gate.waitMs(alice, 3, 0));
                 for (long pid = 0; pid < 4; pid++) {
                     assertEquals(0, gate.waitMs(alice, 0, 0));
@@ -204,7 +248,7 @@ class TollgateTest {
                 assertEquals(0, gate.stats(alice, 0).throttled());
                 assertTrue(Decision.isAdmitted(gate.track(alice, 9, next)));
                 gate.sweep(20_000);
-                assertEquals(Tollgate.STALE, gate.waitMs(alice, 0, 20_000));
+                assertEquals(0, gate.waitMs(alice, 3, 20_000), "as for a new principal");
             }
         }
     }
@@ -212,7 +256,7 @@ class TollgateTest {
     @Test
     void a_source_that_took_the_quota_leaves_some_to_the_next() {
         try (Tollgate gate = limited(10)) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             assertEquals(List.of(), gate.sources(alice, 0));
             for (long pid = 0; pid < 10; pid++) {
                 assertEquals(0, gate.waitMsFrom(alice, -7, 0, 0));
@@ -231,45 +275,95 @@ class TollgateTest {
             assertEquals(10, sources.get(0).newPids(), 1e-6);
 
             gate.sweep(3 * HOUR);
-            assertTrue(Decision.isStale(gate.trackFrom(alice, 8, 10, 3 * HOUR)));
-            assertEquals(Tollgate.STALE, gate.waitMsFrom(alice, 8, 0, 3 * HOUR));
-            assertNull(gate.sources(alice, 3 * HOUR));
+            assertEquals(List.of(), gate.sources(alice, 3 * HOUR));
+            assertEquals(0, gate.waitMsFrom(alice, 8, 0, 3 * HOUR));
+            assertTrue(Decision.isAdmitted(gate.trackFrom(alice, 8, 10, 3 * HOUR)));
         }
     }
 
     @Test
-    void principals_beyond_the_maximum_share_one_quota() {
+    void principals_beyond_the_maximum_are_refused_until_others_are_idle() {
         try (Tollgate gate = Tollgate.create(
                 TollgateConfig.builder().maxPrincipals(2).defaultQuota(1, 1.0).build())) {
-            gate.intern("alice", 0);
-            gate.intern("bob", 0);
-            int carol = gate.intern("carol", 0);
-            int dave = gate.intern("dave", 0);
-            assertEquals(Tollgate.OVERFLOW, carol);
-            assertEquals(Tollgate.OVERFLOW, dave);
-            assertEquals(Decision.ADMITTED, Decision.kind(gate.track(carol, 1, 0)));
-            assertEquals(Decision.THROTTLED, Decision.kind(gate.track(dave, 2, 0)));
+            Principal alice = gate.intern("alice", 0);
+            Principal carol = gate.intern("carol", 0);
+            Principal dave = gate.intern("dave", 0);
+            gate.track(alice, 1, 0);
+            gate.track(gate.intern("bob", 0), 1, 0);
+            assertEquals(Decision.THROTTLED, Decision.kind(gate.track(carol, 1, 0)));
+            assertEquals(Decision.THROTTLED, Decision.kind(gate.remember(dave, 1, 0)));
+            assertEquals(Refusal.OVERFLOW, gate.refusal(carol, 1, 0));
             TollgateTotals totals = gate.totals(0);
             assertEquals(2, totals.principals());
             assertEquals(2, totals.overflowInterns());
+
+            // Nobody calls sweep. One of the two takes alice's slot.
+            assertEquals(Decision.ADMITTED, Decision.kind(gate.track(carol, 1, 3 * HOUR)));
+            assertEquals(Decision.ADMITTED, Decision.kind(gate.track(dave, 1, 3 * HOUR)));
+            assertFalse(gate.contains(alice, 1, 3 * HOUR));
         }
     }
 
     @Test
-    void times_below_zero_count_as_zero() {
+    void a_time_out_of_range_throws_and_changes_nothing(@TempDir Path folder) throws IOException {
+        TollgateConfig config = TollgateConfig.builder().build();
+        Path file = folder.resolve("state");
+        try (Tollgate gate = Tollgate.create(config)) {
+            Principal alice = gate.intern("alice", 0);
+            gate.writeSnapshot(file, 0);
+            for (long nowMs : new long[] {-1, Long.MIN_VALUE, Tollgate.MAX_TIME_MS + 1, Long.MAX_VALUE}) {
+                List<Executable> calls = List.of(
+                        () -> gate.intern("alice", nowMs),
+                        () -> gate.track(alice, 1, nowMs),
+                        () -> gate.trackFrom(alice, 7, 1, nowMs),
+                        () -> gate.trackMany(alice, new long[1], nowMs, new long[1]),
+                        () -> gate.trackManyFrom(alice, 7, new long[1], nowMs, new long[1]),
+                        () -> gate.touch(alice, 1, nowMs),
+                        () -> gate.remember(alice, 1, nowMs),
+                        () -> gate.contains(alice, 1, nowMs),
+                        () -> gate.forget(alice, 1, nowMs),
+                        () -> gate.refusal(alice, 1, nowMs),
+                        () -> gate.waitMs(alice, 0, nowMs),
+                        () -> gate.setQuota("alice", 1, 1, nowMs),
+                        () -> gate.setDefaultQuota(1, 1, nowMs),
+                        () -> gate.setKeyLimit("alice", 1, nowMs),
+                        () -> gate.stats(alice, nowMs),
+                        () -> gate.totals(nowMs),
+                        () -> gate.sweep(nowMs),
+                        () -> gate.snapshot(nowMs),
+                        () -> Tollgate.restore(config, gate.snapshot(0), nowMs),
+                        () -> Tollgate.restoreFile(config, file, nowMs));
+                for (Executable call : calls) {
+                    assertEquals(
+                            "nowMs = " + nowMs + ": must be 0 to 140737488355328 (milliseconds)",
+                            assertThrows(IllegalArgumentException.class, call).getMessage());
+                }
+            }
+            assertEquals(0, gate.principals().length);
+            assertEquals(Decision.ADMITTED, Decision.kind(gate.track(alice, 1, Tollgate.MAX_TIME_MS)));
+        }
+    }
+
+    /** As UTF-8, both names would be the same. */
+    @Test
+    void a_name_with_an_unpaired_surrogate_is_refused() {
         try (Tollgate gate = unlimited()) {
-            int alice = gate.intern("alice", -1);
-            assertEquals(Decision.ADMITTED, Decision.kind(gate.track(alice, 1, Long.MIN_VALUE)));
-            assertTrue(gate.contains(alice, 1, HOUR / 2), "a negative time is not the far future");
-            assertEquals(Decision.KNOWN, Decision.kind(gate.track(alice, 1, HOUR / 2)));
+            for (String name : List.of("a\ud800", "a\udc00")) {
+                assertThrows(IllegalArgumentException.class, () -> gate.intern(name, 0));
+                assertThrows(IllegalArgumentException.class, () -> gate.setQuota(name, 1, 1, 0));
+                assertThrows(IllegalArgumentException.class, () -> gate.setUnlimited(name, 0));
+                assertThrows(IllegalArgumentException.class, () -> gate.clearQuota(name, 0));
+                assertThrows(IllegalArgumentException.class, () -> gate.setKeyLimit(name, 1, 0));
+                assertThrows(IllegalArgumentException.class, () -> gate.clearKeyLimit(name, 0));
+            }
         }
     }
 
     @Test
     void stats_of_one_principal_and_of_all() {
         try (Tollgate gate = unlimited()) {
-            int alice = gate.intern("alice", 0);
-            int bob = gate.intern("bob", 0);
+            Principal alice = gate.intern("alice", 0);
+            Principal bob = gate.intern("bob", 0);
             gate.setQuota("alice", 2, 1.0, 0);
             for (long pid = 0; pid < 5; pid++) {
                 gate.track(alice, pid, 0);
@@ -298,16 +392,17 @@ class TollgateTest {
         }
     }
 
-    /** First one call passes nanoseconds. Then the clock is a day ahead until it is corrected. */
+    /** Calls pass nanoseconds and a time years ahead. Then the clock is a day ahead for a call. */
     @Test
     void wrong_times_stop_neither_expiry_nor_refill() {
         long now = 1_800_000_000_000L;
         long hour = 3_600_000;
         try (Tollgate gate = unlimited()) {
-            int alice = gate.intern("alice", now);
+            Principal alice = gate.intern("alice", now);
             gate.setQuota("alice", 1, 0.0, now);
             assertTrue(Decision.isAdmitted(gate.track(alice, 1, now)));
-            assertTrue(Decision.isKnown(gate.track(alice, 1, now * 1_000_000)));
+            assertThrows(IllegalArgumentException.class, () -> gate.track(alice, 1, now * 1_000_000));
+            assertTrue(Decision.isKnown(gate.track(alice, 1, now * 2)));
             assertTrue(Decision.isThrottled(gate.track(alice, 2, now)));
             assertTrue(Decision.isAdmitted(gate.track(alice, 2, now + 24 * hour)));
             for (int minute = 0; minute < 10; minute++) {
@@ -322,7 +417,7 @@ class TollgateTest {
     @Test
     void quota_changes_apply_from_the_next_call_on() {
         try (Tollgate gate = unlimited()) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             assertTrue(Decision.isAdmitted(gate.track(alice, 1, 0)));
             gate.setQuota("alice", 1, 1.0, 0);
             assertTrue(Decision.isAdmitted(gate.track(alice, 2, 0)));
@@ -342,7 +437,7 @@ class TollgateTest {
     void the_wait_is_at_least_1_ms_and_at_most_the_maximum() {
         try (Tollgate gate = Tollgate.create(
                 TollgateConfig.builder().defaultQuota(1, 0.0).maxThrottleMs(250).build())) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             gate.track(alice, 0, 0);
             for (long pid = 1; pid <= 1_000; pid++) {
                 long wait = Decision.retryAfterMs(gate.track(alice, pid, 0));
@@ -354,7 +449,7 @@ class TollgateTest {
     @Test
     void touch_then_remember_charges_nothing() {
         try (Tollgate gate = limited(1)) {
-            int alice = gate.intern("alice", 0);
+            Principal alice = gate.intern("alice", 0);
             assertEquals(Decision.NEW, Decision.kind(gate.touch(alice, 1, 0)));
             assertEquals(Decision.NEW, Decision.kind(gate.touch(alice, 1, 0)), "touch changed nothing");
             assertEquals(Decision.KNOWN, Decision.kind(gate.remember(alice, 1, 0)));
@@ -368,11 +463,9 @@ class TollgateTest {
     void names_are_any_strings() {
         try (Tollgate gate = unlimited()) {
             String[] names = {"", "User:alice", "käthe", "\u0000nul", "\uD83D\uDE80", "a".repeat(10_000)};
-            int[] handles =
-                    Arrays.stream(names).mapToInt(name -> gate.intern(name, 0)).toArray();
-            assertEquals(names.length, Arrays.stream(handles).distinct().count());
-            for (int i = 0; i < names.length; i++) {
-                assertEquals(handles[i], gate.intern(names[i], 0));
+            for (String name : names) {
+                assertTrue(Decision.isAdmitted(gate.track(gate.intern(name, 0), 1, 0)));
+                assertTrue(Decision.isKnown(gate.track(gate.intern(name, 0), 1, 0)));
             }
             String[] live = gate.principals();
             Arrays.sort(live);
@@ -383,11 +476,13 @@ class TollgateTest {
     }
 
     @Test
-    void unknown_handles_are_stale_and_harmless() {
+    void a_principal_with_an_unknown_handle_is_found_by_its_name() {
         try (Tollgate gate = unlimited()) {
-            for (int handle : new int[] {12_345, Integer.MIN_VALUE, Integer.MAX_VALUE - 1}) {
-                assertEquals(Decision.STALE, Decision.kind(gate.track(handle, 1, 0)), () -> "handle " + handle);
-                assertFalse(gate.isLive(handle));
+            gate.track(gate.intern("alice", 0), 1, 0);
+            for (long handle : new long[] {12_345, -1, Long.MIN_VALUE, Long.MAX_VALUE - 1}) {
+                Principal alice = new Principal("alice", handle);
+                assertEquals(Decision.KNOWN, Decision.kind(gate.track(alice, 1, 0)), () -> "handle " + handle);
+                assertEquals(gate.intern("alice", 0).handle(), alice.handle(), "the next call needs no name");
             }
         }
     }
@@ -395,7 +490,7 @@ class TollgateTest {
     @Test
     void after_close_every_call_says_so() {
         Tollgate gate = unlimited();
-        int alice = gate.intern("alice", 0);
+        Principal alice = gate.intern("alice", 0);
         gate.close();
         gate.close();
         List<Runnable> calls = List.of(
@@ -404,7 +499,6 @@ class TollgateTest {
                 () -> gate.touch(alice, 1, 0),
                 () -> gate.remember(alice, 1, 0),
                 () -> gate.contains(alice, 1, 0),
-                () -> gate.isLive(alice),
                 () -> gate.setQuota("alice", 1, 1, 0),
                 () -> gate.setUnlimited("alice", 0),
                 () -> gate.clearQuota("alice", 0),
@@ -419,7 +513,6 @@ class TollgateTest {
                 () -> gate.waitMs(alice, 0, 0),
                 () -> gate.waitMsFrom(alice, 1, 0, 0),
                 () -> gate.keyOf("a"),
-                () -> gate.name(alice),
                 () -> gate.snapshot(0),
                 () -> gate.setKeyLimit("alice", 1, 0),
                 () -> gate.clearKeyLimit("alice", 0),
@@ -436,13 +529,13 @@ class TollgateTest {
     void a_null_handle_is_a_fault_or_an_exception_never_a_crash() {
         try (Tollgate loaded = unlimited()) {
             assertEquals(0, loaded.totals(0).principals());
-            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.track(0, 1, 2, 3)));
-            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.trackFrom(0, 1, 2, 3, 4)));
-            assertEquals(NativeEngine.FAULT, NativeEngine.waitMsFrom(0, 1, 2, 3, 4));
-            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.touch(0, 1, 2, 3)));
-            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.remember(0, 1, 2, 3)));
-            assertFalse(NativeEngine.contains(0, 1, 2, 3));
-            assertFalse(NativeEngine.isLive(0, 1));
+            Principal alice = loaded.intern("alice", 0);
+            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.track(0, alice, 1, 2, 3)));
+            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.trackFrom(0, alice, 1, 2, 3, 4)));
+            assertEquals(NativeEngine.FAULT, NativeEngine.waitMsFrom(0, alice, 1, 2, 3, 4));
+            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.touch(0, alice, 1, 2, 3)));
+            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.remember(0, alice, 1, 2, 3)));
+            assertFalse(NativeEngine.contains(0, alice, 1, 2, 3));
             NativeEngine.free(0);
             List<Runnable> others = List.of(
                     () -> NativeEngine.intern(0, "x", 0),
@@ -452,14 +545,14 @@ class TollgateTest {
                     () -> NativeEngine.setDefaultQuota(0, 1, 1, 0),
                     () -> NativeEngine.clearDefaultQuota(0, 0),
                     () -> NativeEngine.sweep(0, 0),
-                    () -> NativeEngine.stats(0, 1, 0, new long[8], new double[5]),
+                    () -> NativeEngine.stats(0, alice, 1, 0, new long[8], new double[5]),
                     () -> NativeEngine.totals(0, 0, new long[12], new double[5]),
                     () -> NativeEngine.principals(0),
-                    () -> NativeEngine.sources(0, 1, 0, new long[64], new double[64]),
+                    () -> NativeEngine.sources(0, alice, 1, 0, new long[64], new double[64]),
                     () -> NativeEngine.create(0),
                     () -> NativeEngine.keyOf(0, new byte[1]),
                     () -> NativeEngine.snapshot(0, 0),
-                    () -> NativeEngine.keyLimit(0, 1));
+                    () -> NativeEngine.keyLimit(0, alice, 1));
             for (Runnable call : others) {
                 assertEquals(
                         "a native object's handle is 0",

@@ -26,8 +26,17 @@ class VectorsTest {
 
     @TestFactory
     Stream<DynamicTest> rates() throws IOException {
-        return read("rates.json", Map.of("windowed_rate", VectorsTest::windowedRate, "token_bucket", VectorsTest::tokenBucket,
-                "gcra", VectorsTest::gcra, "limiter", VectorsTest::limiter));
+        return read(
+                "rates.json",
+                Map.of(
+                        "windowed_rate",
+                        VectorsTest::windowedRate,
+                        "token_bucket",
+                        VectorsTest::tokenBucket,
+                        "gcra",
+                        VectorsTest::gcra,
+                        "limiter",
+                        VectorsTest::limiter));
     }
 
     @TestFactory
@@ -40,18 +49,24 @@ class VectorsTest {
      * sequences.
      */
     private static Stream<DynamicTest> read(String file, Map<String, Replay> kinds) throws IOException {
-        JsonNode root = new ObjectMapper().readTree(Path.of("../../tests/vectors", file).toFile());
-        assertEquals(kinds.keySet(), root.properties().stream().map(Map.Entry::getKey).collect(Collectors.toSet()));
+        JsonNode root =
+                new ObjectMapper().readTree(Path.of("../../tests/vectors", file).toFile());
+        assertEquals(
+                kinds.keySet(),
+                root.properties().stream().map(Map.Entry::getKey).collect(Collectors.toSet()));
         return root.properties().stream().flatMap(kind -> {
             assertTrue(kind.getValue().size() > 0, kind.getKey() + " has no sequence");
-            return elements(kind.getValue()).map(sequence -> dynamicTest(kind.getKey() + " " + text(sequence, "name"),
-                    () -> kinds.get(kind.getKey()).run(sequence)));
+            return elements(kind.getValue())
+                    .map(sequence -> dynamicTest(
+                            kind.getKey() + " " + text(sequence, "name"),
+                            () -> kinds.get(kind.getKey()).run(sequence)));
         });
     }
 
     private static void windowedRate(JsonNode sequence) {
         var policy = WindowedRate.Policy.valueOf(constant(sequence, "policy"));
-        try (WindowedRate rate = WindowedRate.create(policy, (int) whole(sequence, "samples"), whole(sequence, "sample_ms"))) {
+        try (WindowedRate rate =
+                WindowedRate.create(policy, (int) whole(sequence, "samples"), whole(sequence, "sample_ms"))) {
             steps(sequence).forEach(step -> {
                 long at = whole(step, "at");
                 if (step.has("record")) {
@@ -65,11 +80,12 @@ class VectorsTest {
     }
 
     private static void tokenBucket(JsonNode sequence) {
-        try (TokenBucket bucket = TokenBucket.full(decimal(sequence, "per_second"), decimal(sequence, "capacity"),
-                whole(sequence, "first_ms"))) {
+        try (TokenBucket bucket = TokenBucket.full(
+                decimal(sequence, "per_second"), decimal(sequence, "capacity"), whole(sequence, "first_ms"))) {
             steps(sequence).forEach(step -> {
                 long at = whole(step, "at");
-                long waitMs = step.has("charge") ? bucket.charge(decimal(step, "charge"), at)
+                long waitMs = step.has("charge")
+                        ? bucket.charge(decimal(step, "charge"), at)
                         : bucket.chargeStrict(decimal(step, "charge_strict"), at);
                 assertEquals(whole(step, "wait_ms"), waitMs, step::toString);
                 assertClose(decimal(step, "tokens"), bucket.tokens(at), step);
@@ -78,7 +94,8 @@ class VectorsTest {
     }
 
     private static void gcra(JsonNode sequence) {
-        try (Gcra bucket = Gcra.full(decimal(sequence, "per_hour"), decimal(sequence, "capacity"), whole(sequence, "first_ms"))) {
+        try (Gcra bucket =
+                Gcra.full(decimal(sequence, "per_hour"), decimal(sequence, "capacity"), whole(sequence, "first_ms"))) {
             steps(sequence).forEach(step -> {
                 long at = whole(step, "at");
                 assertEquals(whole(step, "wait_ms"), bucket.charge(at), step::toString);
@@ -88,10 +105,14 @@ class VectorsTest {
     }
 
     private static void limiter(JsonNode sequence) {
-        try (Tollgate gate = Tollgate.create(TollgateConfig.builder().limiter(Limiter.valueOf(constant(sequence, "limiter")))
-                .defaultQuota(decimal(sequence, "per_hour"), decimal(sequence, "burst")).windowMs(whole(sequence, "window_ms"))
-                .layers((int) whole(sequence, "layers")).seed(1).build())) {
-            int principal = gate.intern("vectors", 0);
+        try (Tollgate gate = Tollgate.create(TollgateConfig.builder()
+                .limiter(Limiter.valueOf(constant(sequence, "limiter")))
+                .defaultQuota(decimal(sequence, "per_hour"), decimal(sequence, "burst"))
+                .windowMs(whole(sequence, "window_ms"))
+                .layers((int) whole(sequence, "layers"))
+                .seed(1)
+                .build())) {
+            Principal principal = gate.intern("vectors", 0);
             steps(sequence).forEach(step -> {
                 long decision = gate.track(principal, whole(step, "pid"), whole(step, "at"));
                 int expected = switch (text(step, "decision")) {
@@ -108,15 +129,18 @@ class VectorsTest {
     private static void dispatchEstimator(JsonNode sequence) {
         boolean precise = sequence.required("precise").booleanValue();
         boolean fromNothing = sequence.required("starting_at").isNull();
-        try (DispatchEstimator estimator = fromNothing ? DispatchEstimator.create(precise)
+        try (DispatchEstimator estimator = fromNothing
+                ? DispatchEstimator.create(precise)
                 : DispatchEstimator.startingAt(precise, decimal(sequence, "starting_at"))) {
             assertEquals(precise, estimator.isPrecise());
             steps(sequence).forEach(step -> {
                 estimator.recordPush(whole(step, "messages"), whole(step, "entries"));
                 boolean unknown = step.required("average").isNull();
                 assertClose(unknown ? Double.NaN : decimal(step, "average"), estimator.average(), step);
-                assertEquals(whole(step, "entries_to_read"),
-                        estimator.entriesToRead(whole(step, "permits"), (int) whole(step, "read_batch_size")), step::toString);
+                assertEquals(
+                        whole(step, "entries_to_read"),
+                        estimator.entriesToRead(whole(step, "permits"), (int) whole(step, "read_batch_size")),
+                        step::toString);
             });
         }
     }
@@ -155,7 +179,10 @@ class VectorsTest {
 
     /** Allows a difference of 1e-9, relative above 1. NaN means unknown, and only equals NaN. */
     private static void assertClose(double expected, double actual, JsonNode step) {
-        assertTrue(Double.isNaN(expected) ? Double.isNaN(actual)
-                : Math.abs(actual - expected) <= 1e-9 * Math.max(1, Math.abs(expected)), () -> actual + " at " + step);
+        assertTrue(
+                Double.isNaN(expected)
+                        ? Double.isNaN(actual)
+                        : Math.abs(actual - expected) <= 1e-9 * Math.max(1, Math.abs(expected)),
+                () -> actual + " at " + step);
     }
 }

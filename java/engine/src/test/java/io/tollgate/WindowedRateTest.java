@@ -10,7 +10,8 @@ import org.junit.jupiter.api.Test;
 
 class WindowedRateTest {
     private static String refusal(int samples, long sampleMs) {
-        return assertThrows(IllegalArgumentException.class, () -> WindowedRate.create(Policy.GRID, samples, sampleMs)).getMessage();
+        return assertThrows(IllegalArgumentException.class, () -> WindowedRate.create(Policy.GRID, samples, sampleMs))
+                .getMessage();
     }
 
     /** The example of Kafka's pull request 12045. */
@@ -27,16 +28,20 @@ class WindowedRateTest {
 
     @Test
     void each_policy_has_its_own_reading() {
-        double[] read = Arrays.stream(Policy.values()).mapToDouble(policy -> {
-            try (WindowedRate rate = WindowedRate.create(policy, 2, 1_000)) {
-                rate.record(10, 900);
-                rate.record(10, 2_300);
-                return rate.perSecond(2_700);
-            }
-        }).toArray();
+        double[] read = Arrays.stream(Policy.values())
+                .mapToDouble(policy -> {
+                    try (WindowedRate rate = WindowedRate.create(policy, 2, 1_000)) {
+                        rate.record(10, 900);
+                        rate.record(10, 2_300);
+                        return rate.perSecond(2_700);
+                    }
+                })
+                .toArray();
         // GRID: samples start at 900 and 1900. OVERLAP: at 900 and 2300. SLIDING: the window starts
         // at 700.
-        assertEquals(List.of(20 / 1.8, 20 / 1.8, (10 * 0.3 + 10) / 2), Arrays.stream(read).boxed().toList());
+        assertEquals(
+                List.of(20 / 1.8, 20 / 1.8, (10 * 0.3 + 10) / 2),
+                Arrays.stream(read).boxed().toList());
     }
 
     @Test
@@ -62,13 +67,15 @@ class WindowedRateTest {
     }
 
     @Test
-    void amounts_below_zero_are_refused_and_times_below_zero_are_zero() {
+    void amounts_and_times_below_zero_are_refused() {
         try (WindowedRate rate = WindowedRate.create(Policy.SLIDING, 1, 1_000)) {
             var refused = assertThrows(IllegalArgumentException.class, () -> rate.record(-1, 0));
             assertEquals("amount = -1: must be 0 or more", refused.getMessage());
+            assertThrows(IllegalArgumentException.class, () -> rate.record(5, Long.MIN_VALUE));
+            assertThrows(IllegalArgumentException.class, () -> rate.perSecond(-1));
+            assertThrows(IllegalArgumentException.class, () -> rate.windowMs(-1));
+            assertThrows(IllegalArgumentException.class, () -> rate.throttleMs(1, -1));
             assertEquals(0.0, rate.perSecond(0));
-            rate.record(5, Long.MIN_VALUE);
-            assertEquals(5.0, rate.perSecond(-1));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.tollgate.bench;
 
+import io.tollgate.Principal;
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
 import io.tollgate.TollgateStats;
@@ -17,7 +18,7 @@ public class TollgateKnown {
 
     long[] newest;
     Tollgate gate;
-    int alice;
+    Principal alice;
     long now;
 
     private TollgateStats before;

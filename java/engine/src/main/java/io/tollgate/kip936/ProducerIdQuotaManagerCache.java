@@ -1,6 +1,7 @@
 package io.tollgate.kip936;
 
 import io.tollgate.Decision;
+import io.tollgate.Principal;
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
 import io.tollgate.TollgateStats;
@@ -24,8 +25,8 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  *       rate reserves no huge filter, and a rate that is too low loses no ID.
  *   <li>{@code falsePositiveRate} is the rate of all layers together. In the KIP it is that of one
  *       layer.
- *   <li>The number of principals and the memory are bounded, by the defaults in
- *       {@link TollgateConfig}. Further principals share one filter.
+ *   <li>The memory is bounded, by the default in {@link TollgateConfig}. Principals beyond its
+ *       {@code maxPrincipals} share one filter, in which each still has its own IDs.
  * </ul>
  *
  * <p>A principal is its type and its name, as in Kafka's quotas. So all sessions of a user count as
@@ -50,7 +51,7 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
         }
 
         /**
-         * Returns the name for the engine. It has the type's length, since a type may have a colon.
+         * Returns the identity as text. It has the type's length, since a type may have a colon.
          */
         String text() {
             return type.length() + ":" + type + name;
@@ -60,8 +61,11 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
     private final Tollgate engine;
     private final LongSupplier clock;
     private final long layerPeriodMs;
-    private final ConcurrentHashMap<Name, Integer> handles = new ConcurrentHashMap<>();
+    private final ConcurrentHashMap<Name, Principal> owners = new ConcurrentHashMap<>();
     private final AtomicLong nextSweep;
+
+    /** The owner of the IDs of all principals for which the engine has no room. */
+    private final Principal others;
 
     /**
      * @param falsePositiveRate the share of new IDs that may be reported as seen
@@ -81,6 +85,9 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
                 .windowMs(ttl)
                 .layers(layerCount)
                 .build());
+        // A name with a quota of its own always has a place.
+        engine.setUnlimited("others", clock.getAsLong());
+        this.others = engine.intern("others", clock.getAsLong());
         this.clock = clock;
         this.layerPeriodMs = ttl / layerCount;
         this.nextSweep = new AtomicLong(clock.getAsLong() + layerPeriodMs);
@@ -105,20 +112,28 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
         long now = clock.getAsLong();
         sweepIfDue(now);
         Name name = new Name(principal);
-        Integer handle = handles.get(name);
-        long decision = track(handle != null ? handle : intern(name, now), producerIdRate, pid, now);
-        // A handle is stale if its principal was idle for a window. A new handle can only be stale
-        // if a sweep runs at the same time, so one more try is nearly always enough. The bound is
-        // for defects.
-        for (int tries = 0; Decision.isStale(decision) && tries < 3; tries++) {
-            decision = track(intern(name, now), producerIdRate, pid, now);
+        Principal kept = owners.get(name);
+        Principal owner = kept != null ? kept : intern(name, now);
+        long decision = track(owner, producerIdRate, pid, now);
+        if (Decision.isThrottled(decision)) {
+            // The engine has no quota, so it has no room for this principal.
+            owners.remove(name);
+            return !Decision.isAdmitted(engine.track(others, keyAmongOthers(owner, pid), now));
         }
-        return !Decision.isAdmitted(decision);
+        if (kept == null) {
+            owners.put(name, owner);
+        }
+        // The principal may have brought the ID before it got a place.
+        return !Decision.isAdmitted(decision) || engine.contains(others, keyAmongOthers(owner, pid), now);
     }
 
-    private long track(int handle, long perWindow, long pid, long now) {
+    private static long keyAmongOthers(Principal owner, long pid) {
+        return Long.parseUnsignedLong(owner.name(), 16) + pid;
+    }
+
+    private long track(Principal owner, long perWindow, long pid, long now) {
         try {
-            return (long) TRACK_EXPECTING.invokeExact(engine, handle, pid, perWindow, now);
+            return (long) TRACK_EXPECTING.invokeExact(engine, owner, pid, perWindow, now);
         } catch (RuntimeException | Error unchecked) {
             throw unchecked;
         } catch (Throwable undeclared) {
@@ -138,7 +153,7 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
 
     // The method is not API, and Java cannot show it to just one other package.
     private static MethodHandle findTrackExpecting() {
-        MethodType type = MethodType.methodType(long.class, int.class, long.class, long.class, long.class);
+        MethodType type = MethodType.methodType(long.class, Principal.class, long.class, long.class, long.class);
         try {
             return MethodHandles.privateLookupIn(Tollgate.class, MethodHandles.lookup())
                     .findVirtual(Tollgate.class, "trackExpecting", type);
@@ -147,25 +162,21 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
         }
     }
 
-    /** For tests. The principal must be live. */
+    /** For tests. */
     TollgateStats stats(KafkaPrincipal principal) {
-        return engine.stats(handles.get(new Name(principal)), clock.getAsLong());
+        return engine.stats(intern(new Name(principal), clock.getAsLong()), clock.getAsLong());
     }
 
-    private int intern(Name name, long now) {
-        int handle = engine.intern(name.text(), now);
-        // So the map has no more entries than the engine has principals.
-        if (handle != Tollgate.OVERFLOW) {
-            handles.put(name, handle);
-        }
-        return handle;
+    /** The engine's name for a principal is a secret hash, so that any text is valid and short. */
+    private Principal intern(Name name, long now) {
+        return engine.intern(Long.toHexString(engine.keyOf(name.text())), now);
     }
 
     private void sweepIfDue(long now) {
         long due = nextSweep.get();
         if (now >= due && nextSweep.compareAndSet(due, now + layerPeriodMs)) {
             engine.sweep(now);
-            handles.values().removeIf(handle -> !engine.isLive(handle));
+            owners.values().removeIf(owner -> engine.stats(owner, now).bytes() == 0);
         }
     }
 

@@ -13,6 +13,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.security.auth.KafkaPrincipal;
 import org.junit.jupiter.api.Test;
 
@@ -70,6 +71,39 @@ class ProducerIdQuotaManagerCacheTest {
             assertTrue(cache.track(ALICE, 100, 1));
             assertFalse(cache.track(new KafkaPrincipal("a:b", "c"), 100, 1));
             assertFalse(cache.track(new KafkaPrincipal("a", "b:c"), 100, 1));
+        }
+    }
+
+    @Test
+    void names_with_unpaired_surrogates_are_kept_apart() {
+        try (ProducerIdQuotaManagerCache cache = cache()) {
+            for (String name : List.of("a\ud800", "a\udc00", "a?", "a\ufffd")) {
+                assertFalse(cache.track(new KafkaPrincipal("User", name), 100, 1));
+                assertTrue(cache.track(new KafkaPrincipal("User", name), 100, 1));
+            }
+        }
+    }
+
+    /** The engine has room for 10,000 principals. */
+    @Test
+    void principals_beyond_the_maximum_share_no_ids() {
+        List<KafkaPrincipal> users = IntStream.range(0, 12_000)
+                .mapToObj(user -> new KafkaPrincipal("User", "u" + user))
+                .toList();
+        try (ProducerIdQuotaManagerCache cache = cache()) {
+            long known =
+                    users.stream().filter(user -> cache.track(user, 100, 7)).count();
+            assertTrue(known <= users.size() / 1_000, known + " new IDs were called known");
+            assertTrue(users.stream().allMatch(user -> cache.track(user, 100, 7)));
+
+            // The last user stays active, and gets the place of an idle one.
+            KafkaPrincipal last = users.get(users.size() - 1);
+            assertEquals(0, cache.stats(last).bytes());
+            for (int round = 0; round < 6; round++) {
+                now.addAndGet(HOUR / 2);
+                assertTrue(cache.track(last, 100, 7), "round " + round);
+            }
+            assertTrue(cache.stats(last).bytes() > 0);
         }
     }
 

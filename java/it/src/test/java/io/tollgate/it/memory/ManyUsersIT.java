@@ -30,12 +30,14 @@ import org.junit.jupiter.api.Test;
 class ManyUsersIT {
     /** The full size is the default of producer.id.quota.max.users. */
     private static final int MOST = Size.of(1_000, 10_000);
+
     private static final int USERS = 2 * MOST;
     private static final int AT_ONCE = 4;
     private static final int QUOTAS_AT_ONCE = 2_000;
     private static final long MEMORY = 64L << 20;
     /** Tolerance, mostly for Kafka's own state of producer IDs and of quotas in the metadata. */
     private static final double SLACK_MB = 64;
+
     private static final long FIRST = 1_000_000;
     private static final RawProducer.Answer PASSED = new RawProducer.Answer(Errors.NONE, 0);
 
@@ -47,17 +49,20 @@ class ManyUsersIT {
     @Test
     void users_beyond_the_limit_are_served_and_counted_in_the_totals() throws Exception {
         // If the users beyond the limit shared one quota of 100, most of them would be throttled.
-        try (BrokerProcess broker = Guarded.broker("many-users").property(Guarded.MAX_USERS, Integer.toString(MOST))
+        try (BrokerProcess broker = Guarded.broker("many-users")
+                .property(Guarded.MAX_USERS, Integer.toString(MOST))
                 .property(Guarded.RATE, "100")
-                .users(IntStream.range(0, USERS).mapToObj(ManyUsersIT::name).toArray(String[]::new)).start()) {
+                .users(IntStream.range(0, USERS).mapToObj(ManyUsersIT::name).toArray(String[]::new))
+                .start()) {
             broker.createTopic("many", 1);
             double before = objectsMb(broker);
             all(USERS, user -> produce(broker, user, brings(user)));
 
-            long producerIds = IntStream.range(0, USERS).map(ManyUsersIT::brings).sum();
+            long producerIds =
+                    IntStream.range(0, USERS).map(ManyUsersIT::brings).sum();
             assertEquals(producerIds, broker.producerIdCount());
             assertEquals(MOST, Guarded.total(broker, "Principals"));
-            // A request of a user beyond the limit counts here twice: at look-up and at charge.
+            // Each new producer ID of a user beyond the limit counts here.
             long overflowed = Guarded.total(broker, "OverflowPrincipals");
             assertTrue(overflowed >= USERS - MOST, "overflowed " + overflowed);
             // Users beyond the limit share a filter. It takes one in a thousand new IDs for known.
@@ -133,7 +138,8 @@ class ManyUsersIT {
     private static int admits(BrokerProcess broker, int user) throws Exception {
         int admitted = 0;
         try (RawProducer raw = new RawProducer(broker, name(user), 60_000)) {
-            while (admitted < 6 && raw.send("many", 1, 2 * FIRST + 10L * user + admitted).equals(PASSED)) {
+            while (admitted < 6
+                    && raw.send("many", 1, 2 * FIRST + 10L * user + admitted).equals(PASSED)) {
                 admitted++;
             }
         }
@@ -147,8 +153,10 @@ class ManyUsersIT {
             assertEquals(MOST, users.size());
             for (int i = 0; i < MOST; i += 20) {
                 String user = users.get(i);
-                assertEquals((long) brings(Integer.parseInt(user.substring("user".length()))),
-                        jmx.attribute(Guarded.TOTALS + ",user=" + user, "Admitted"), user);
+                assertEquals(
+                        (long) brings(Integer.parseInt(user.substring("user".length()))),
+                        jmx.attribute(Guarded.TOTALS + ",user=" + user, "Admitted"),
+                        user);
             }
         }
     }
@@ -156,9 +164,13 @@ class ManyUsersIT {
     private static void setQuotaOfEach(BrokerProcess broker, double perHour) throws Exception {
         try (Admin admin = broker.admin()) {
             for (int from = 0; from < USERS; from += QUOTAS_AT_ONCE) {
-                admin.alterClientQuotas(IntStream.range(from, from + QUOTAS_AT_ONCE).mapToObj(user -> new ClientQuotaAlteration(
-                        new ClientQuotaEntity(QuotaAdmin.user(name(user))),
-                        List.of(new ClientQuotaAlteration.Op(QuotaAdmin.KEY, perHour)))).toList()).all().get(180, TimeUnit.SECONDS);
+                admin.alterClientQuotas(IntStream.range(from, from + QUOTAS_AT_ONCE)
+                                .mapToObj(user -> new ClientQuotaAlteration(
+                                        new ClientQuotaEntity(QuotaAdmin.user(name(user))),
+                                        List.of(new ClientQuotaAlteration.Op(QuotaAdmin.KEY, perHour))))
+                                .toList())
+                        .all()
+                        .get(180, TimeUnit.SECONDS);
             }
         }
     }

@@ -205,7 +205,7 @@ public final class Settings {
         builder.monotonicClock(true)
                 .windowMs(windowMs())
                 .layers((int) whole(Setting.LAYERS))
-                .falsePositiveRate(decimal(Setting.FALSE_POSITIVE_RATE))
+                .falsePositiveRate(falsePositiveRate())
                 .maxThrottleMs((int) whole(Setting.MAX_THROTTLE))
                 .maxPrincipals(maxUsers())
                 .maxMemoryBytes(whole(Setting.MAX_MEMORY))
@@ -240,7 +240,13 @@ public final class Settings {
         return (Limiter) values.get(Setting.LIMITER);
     }
 
-    private long windowMs() {
+    /** Returns the share of new producer IDs that may pass as known. */
+    public double falsePositiveRate() {
+        return decimal(Setting.FALSE_POSITIVE_RATE);
+    }
+
+    /** Returns the window of the quotas, in milliseconds. */
+    public long windowMs() {
         return whole(Setting.WINDOW) * 1_000;
     }
 

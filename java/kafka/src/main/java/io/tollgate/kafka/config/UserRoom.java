@@ -1,5 +1,6 @@
 package io.tollgate.kafka.config;
 
+import io.tollgate.Principal;
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
 import io.tollgate.kafka.log.AgentLog;
@@ -39,9 +40,11 @@ public final class UserRoom {
                 .limiter(settings.limiter())
                 .build();
         try (Tollgate engine = Tollgate.create(config)) {
-            int user = engine.intern(TYPICAL_NAME, 0);
+            Principal user = engine.intern(TYPICAL_NAME, 0);
             if (settings.source() == Source.ADDRESS) {
                 engine.trackFrom(user, 1, 1, 0);
+            } else {
+                engine.track(user, 1, 0);
             }
             return engine.stats(user, 0).bytes();
         }

@@ -111,7 +111,7 @@ public final class Guard implements BrokerGuard {
         oldProducers.join(this, context.settings());
         member.start(context.settings());
         // Last, because operators take this bean as the sign that the broker is guarded.
-        beans.addTotals(() -> engine.totals(clock.getAsLong()));
+        beans.addTotals(() -> quota.totals(clock.getAsLong()));
     }
 
     @Override
@@ -187,8 +187,7 @@ public final class Guard implements BrokerGuard {
 
     private void sweep() {
         long nowMs = clock.getAsLong();
-        engine.sweep(nowMs);
-        users.sweep();
+        quota.sweep(nowMs);
         clients.sweep(nowMs);
         liveQuotas.retry();
     }
@@ -208,6 +207,7 @@ public final class Guard implements BrokerGuard {
         member.close();
         oldProducers.leave(this);
         beans.close();
+        quota.close();
         engine.close();
     }
 }

@@ -1,8 +1,11 @@
 package io.tollgate.kafka.guard;
 
 import io.tollgate.Decision;
+import io.tollgate.Principal;
+import io.tollgate.Refusal;
 import io.tollgate.SourceCount;
 import io.tollgate.Tollgate;
+import io.tollgate.TollgateTotals;
 import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
@@ -12,22 +15,23 @@ import io.tollgate.kafka.report.Context;
 import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.report.TopClients;
 import java.util.List;
-import java.util.function.IntToLongFunction;
 
 /**
- * The quota of new producer IDs per user, as the engine counts it. The engine knows users by
- * handles, and drops a user that was idle for a window. A call that meets a stale handle is
- * repeated with a new one.
+ * The quota of new producer IDs per user, as the engine counts it.
  *
- * <p>Users for whom the engine has no room would share one quota, and throttle each other. So they
- * have none until there is room.
+ * <p>The engine refuses the users for whom it has no room. But other users have filled it, so these
+ * have no quota until there is room.
  */
-final class ProducerIdQuota {
+final class ProducerIdQuota implements AutoCloseable {
     /** The clients that share a part of a user's quota: those at one address, or all. */
     record Sender(String user, long source) {}
 
+    /** A key that is no producer ID, to ask why a new one would be refused. */
+    private static final long NO_PRODUCER = -1;
+
     private final Tollgate engine;
     private final Users users;
+    private final UsersWithoutRoom withoutRoom;
     private final TopClients clients;
     private final ThrottleLog throttles;
     private final Faults faults;
@@ -37,6 +41,7 @@ final class ProducerIdQuota {
     ProducerIdQuota(Context context, Tollgate engine, Users users, TopClients clients, ThrottleLog throttles) {
         this.engine = engine;
         this.users = users;
+        this.withoutRoom = new UsersWithoutRoom(context.settings());
         this.clients = clients;
         this.throttles = throttles;
         this.faults = context.faults();
@@ -44,20 +49,31 @@ final class ProducerIdQuota {
         this.sharedBySource = context.settings().source() == Source.ADDRESS;
     }
 
-    /** Whether the producer ID was charged or remembered within the window. Allocates nothing. */
+    /**
+     * Whether the producer ID was charged or remembered within the window. Allocates nothing for a
+     * known ID of a user that the engine holds.
+     */
     boolean isKnown(String user, long producerId, long nowMs) {
-        // Not by ask(), whose lambda may be allocated.
-        long decision = engine.touch(users.handle(user, nowMs), producerId, nowMs);
-        if (Decision.isStale(decision)) {
-            decision = engine.touch(users.intern(user, nowMs), producerId, nowMs);
-        }
+        Principal kept = users.kept(user);
+        Principal principal = kept != null ? kept : users.principal(user, nowMs);
+        long decision = engine.touch(principal, producerId, nowMs);
         countFault(decision);
-        return !Decision.isNew(decision);
+        if (kept == null && Decision.isKnown(decision)) {
+            users.keep(user, principal);
+        }
+        return !Decision.isNew(decision) || withoutRoom.isKnown(user, producerId, nowMs);
     }
 
     /** Makes the producer ID known without charging for it. */
     void remember(String user, long producerId, long nowMs) {
-        ask(user, nowMs, handle -> engine.remember(handle, producerId, nowMs));
+        Principal principal = users.principal(user, nowMs);
+        long decision = engine.remember(principal, producerId, nowMs);
+        countFault(decision);
+        if (Decision.isThrottled(decision)) {
+            withoutRoom.remember(user, producerId, nowMs);
+        } else {
+            users.keep(user, principal);
+        }
     }
 
     /**
@@ -68,16 +84,17 @@ final class ProducerIdQuota {
      *     milliseconds
      */
     int charge(String user, Client client, long producerId, long nowMs) {
-        long decision = ask(user, nowMs, handle -> {
-            if (handle == Tollgate.OVERFLOW) {
-                // The engine calls each ID known that it is told to remember.
-                countClient(user, client, producerId, false, nowMs);
-                return engine.remember(handle, producerId, nowMs);
-            }
-            return sharedBySource
-                    ? engine.trackFrom(handle, source(client), producerId, nowMs)
-                    : engine.track(handle, producerId, nowMs);
-        });
+        Principal principal = users.principal(user, nowMs);
+        long decision = sharedBySource
+                ? engine.trackFrom(principal, source(client), producerId, nowMs)
+                : engine.track(principal, producerId, nowMs);
+        countFault(decision);
+        if (Decision.isThrottled(decision) && !isOverQuota(principal, source(client), producerId, nowMs)) {
+            withoutRoom.remember(user, producerId, nowMs);
+            countClient(user, client, producerId, false, nowMs);
+            return 0;
+        }
+        users.keep(user, principal);
         boolean isRefused = Decision.isThrottled(decision) && mode.allows(Capability.THROTTLE);
         if (!Decision.isKnown(decision)) {
             countClient(user, client, producerId, isRefused, nowMs);
@@ -121,27 +138,23 @@ final class ProducerIdQuota {
      *     milliseconds
      */
     int timeToTokenMs(String user, Client client, int ahead, long nowMs) {
-        long waitMs = waitMs(users.handle(user, nowMs), source(client), ahead, nowMs);
-        if (waitMs == Tollgate.STALE) {
-            waitMs = waitMs(users.intern(user, nowMs), source(client), ahead, nowMs);
-        }
-        return (int) Math.max(0, Math.min(waitMs, Integer.MAX_VALUE));
+        return (int) Math.min(waitMs(users.principal(user, nowMs), source(client), ahead, nowMs), Integer.MAX_VALUE);
     }
 
-    private long waitMs(int handle, long source, int ahead, long nowMs) {
-        if (handle == Tollgate.OVERFLOW) {
-            return 0;
-        }
-        return sharedBySource ? engine.waitMsFrom(handle, source, ahead, nowMs) : engine.waitMs(handle, ahead, nowMs);
+    private long waitMs(Principal principal, long source, int ahead, long nowMs) {
+        long waitMs = sharedBySource
+                ? engine.waitMsFrom(principal, source, ahead, nowMs)
+                : engine.waitMs(principal, ahead, nowMs);
+        return waitMs > 0 && refusal(principal, source, NO_PRODUCER, nowMs) == Refusal.OVERFLOW ? 0 : waitMs;
     }
 
     /** How many new producer IDs the user's busiest source could bring now, up to {@code most}. Charges nothing. */
     int atOnce(String user, int most, long nowMs) {
-        int handle = users.intern(user, nowMs);
-        List<SourceCount> sources = engine.sources(handle, nowMs);
-        long busiest = sources == null || sources.isEmpty() ? 0 : sources.get(0).source();
+        Principal principal = users.principal(user, nowMs);
+        List<SourceCount> sources = engine.sources(principal, nowMs);
+        long busiest = sources.isEmpty() ? 0 : sources.get(0).source();
         int ahead = 0;
-        while (ahead < most && waitMs(handle, busiest, ahead, nowMs) == 0) {
+        while (ahead < most && waitMs(principal, busiest, ahead, nowMs) == 0) {
             ahead++;
         }
         return ahead;
@@ -156,13 +169,35 @@ final class ProducerIdQuota {
         return sharedBySource ? Source.of(client.address()) : 0;
     }
 
-    private long ask(String user, long nowMs, IntToLongFunction question) {
-        long decision = question.applyAsLong(users.handle(user, nowMs));
-        if (Decision.isStale(decision)) {
-            decision = question.applyAsLong(users.intern(user, nowMs));
-        }
-        countFault(decision);
-        return decision;
+    /** Returns whether the engine has refused a producer ID for its quota, and not for room. */
+    private boolean isOverQuota(Principal principal, long source, long producerId, long nowMs) {
+        Refusal refusal = refusal(principal, source, producerId, nowMs);
+        // Without a reason, a token or a place has come since. Only the quota counts its refusals.
+        return refusal == Refusal.QUOTA
+                || refusal == Refusal.NONE && engine.stats(principal, nowMs).throttled() > 0;
+    }
+
+    private Refusal refusal(Principal principal, long source, long producerId, long nowMs) {
+        return sharedBySource
+                ? engine.refusal(principal, source, producerId, nowMs)
+                : engine.refusal(principal, producerId, nowMs);
+    }
+
+    /** Returns the counts of all users, including those without room. */
+    TollgateTotals totals(long nowMs) {
+        return withoutRoom.addTo(engine.totals(nowMs), nowMs);
+    }
+
+    /** Drops the idle users, and frees the memory of expired producer IDs. */
+    void sweep(long nowMs) {
+        engine.sweep(nowMs);
+        users.sweep();
+        withoutRoom.sweep(nowMs);
+    }
+
+    @Override
+    public void close() {
+        withoutRoom.close();
     }
 
     private void countFault(long decision) {

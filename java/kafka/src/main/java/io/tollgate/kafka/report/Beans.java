@@ -83,16 +83,13 @@ public final class Beans implements AutoCloseable {
     /**
      * Adds the bean of a user.
      *
-     * @param stats gives null if the user is gone
      * @param delayed gives the number of requests that waited and then passed
      * @param clients gives the text of {@link TopClients}
      */
     public void add(String user, Supplier<TollgateStats> stats, LongSupplier delayed, Supplier<String> clients) {
         String name = nameOf(user);
-        if (!register(name, new AttributeBean<>(USER, () -> {
-            TollgateStats now = stats.get();
-            return new UserSnapshot(now == null ? ZERO : now, delayed.getAsLong(), clients.get());
-        }))) {
+        Supplier<UserSnapshot> snapshot = () -> new UserSnapshot(stats.get(), delayed.getAsLong(), clients.get());
+        if (!register(name, new AttributeBean<>(USER, snapshot))) {
             faults.add(new IllegalStateException(name + " is there already"));
         }
     }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.Decision;
+import io.tollgate.Principal;
 import io.tollgate.Tollgate;
 import io.tollgate.kafka.log.Lines;
 import java.util.ArrayList;
@@ -56,10 +57,10 @@ class LiveQuotasTest {
      * up the quota, so call it once per user.
      */
     private int admits(String user) {
-        int handle = engine.intern(user, Clock.nowMs());
+        Principal principal = engine.intern(user, Clock.nowMs());
         int admitted = 0;
         while (admitted < WITHOUT_LIMIT
-                && Decision.kind(engine.track(handle, ++lastPid, Clock.nowMs())) == Decision.ADMITTED) {
+                && Decision.kind(engine.track(principal, ++lastPid, Clock.nowMs())) == Decision.ADMITTED) {
             admitted++;
         }
         return admitted;

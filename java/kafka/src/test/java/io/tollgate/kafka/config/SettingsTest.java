@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.Principal;
 import io.tollgate.Tollgate;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -158,7 +159,7 @@ class SettingsTest {
         long day = 86_400_000;
         try (Tollgate engine = Settings.read(Map.of()).engine()) {
             engine.setDefaultQuota(1, 0.0, 2 * day);
-            int alice = engine.intern("alice", 2 * day);
+            Principal alice = engine.intern("alice", 2 * day);
             engine.track(alice, 0, 2 * day);
             for (long minute = 1; minute <= 180; minute++) {
                 engine.track(alice, minute, day + minute * 60_000);
@@ -169,7 +170,7 @@ class SettingsTest {
 
     private static long admittedAgain(Settings settings) throws Settings.Refused {
         try (Tollgate engine = settings.engine()) {
-            int alice = engine.intern("alice", 0);
+            Principal alice = engine.intern("alice", 0);
             for (long pid = 0; pid < 10; pid++) {
                 engine.track(alice, pid, 0);
             }

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.Decision;
+import io.tollgate.Principal;
+import io.tollgate.Refusal;
 import io.tollgate.Tollgate;
 import io.tollgate.kafka.log.Lines;
 import java.nio.file.Files;
@@ -73,13 +75,14 @@ class UserRoomTest {
                 engine.setQuota(String.format(Locale.ROOT, "%032d", user), 50, 1, 0);
             }
             for (int users = 0; ; users++) {
-                int user = engine.intern(String.format(Locale.ROOT, "%032d", users), 0);
-                if (user == Tollgate.OVERFLOW) {
-                    return users;
-                }
+                Principal user = engine.intern(String.format(Locale.ROOT, "%032d", users), 0);
                 long decision = settings.source() == Source.ADDRESS
                         ? engine.trackFrom(user, 1, 1, 0)
                         : engine.track(user, 1, 0);
+                if (engine.refusal(user, 1, 0) == Refusal.OVERFLOW) {
+                    assertEquals(Decision.THROTTLED, Decision.kind(decision));
+                    return users;
+                }
                 assertEquals(Decision.ADMITTED, Decision.kind(decision));
             }
         }

@@ -84,6 +84,7 @@ class DelayedRequestsTest {
     void close() {
         delayed.close();
         beans.close();
+        quota.close();
         engine.close();
     }
 

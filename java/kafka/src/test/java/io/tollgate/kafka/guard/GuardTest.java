@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The guard's decisions on produce requests, with a real engine and a fake broker. Here are also
- * the cases that a real broker rarely shows: stale handles, failures, several producer IDs in a
+ * the cases that a real broker rarely shows: dropped users, failures, several producer IDs in a
  * request.
  */
 class GuardTest extends ProduceRig {
@@ -200,6 +200,27 @@ class GuardTest extends ProduceRig {
         for (int user = 0; user < 10; user++) {
             assertTrue(passes(new Request("late-" + user, List.of(batch(0, 100 + user, 0)))));
         }
+    }
+
+    @Test
+    void users_beyond_the_limit_are_counted_and_each_has_its_own_producer_ids() throws Exception {
+        broker.properties.put(Setting.MAX_USERS.key, "1");
+        guard(1, "enforce");
+        assertTrue(passes(request(batch(0, 1, 0))));
+        // Each has its own partition, because an ID that a partition has already is never charged.
+        assertTrue(passes(new Request("bob", List.of(batch(1, 7, 0)))));
+        assertTrue(passes(new Request("carol", List.of(batch(2, 7, 0)))));
+        assertEquals(2, total("OverflowPrincipals"));
+        assertEquals(2, total("ReRecorded"));
+        assertEquals(0, total("Known"), "carol does not share bob's ID");
+
+        assertTrue(passes(new Request("bob", List.of(batch(1, 7, 1)))));
+        assertEquals(1, total("Known"));
+        assertEquals(2, total("OverflowPrincipals"));
+        assertEquals(3, total("LivePids"));
+        assertEquals(1, total("Principals"));
+        assertEquals(0, total("Throttled"));
+        assertFalse(passes(request(batch(0, 7, 0))), "nor does alice, who has used up her quota");
     }
 
     @Test

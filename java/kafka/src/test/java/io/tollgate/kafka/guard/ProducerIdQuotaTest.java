@@ -15,7 +15,7 @@ class ProducerIdQuotaTest extends QuotaRig {
         startQuota(3_600);
     }
 
-    /** Lets the engine drop alice for being idle, so the guard's handle for her is stale. */
+    /** Lets the engine drop alice for being idle, while the guard still keeps her principal. */
     private void dropAlice() {
         nowMs += 86_400_000;
         engine.sweep(nowMs);

@@ -45,6 +45,7 @@ abstract class QuotaRig {
     @AfterEach
     void close() {
         context.beans().close();
+        quota.close();
         engine.close();
         lines.close();
     }

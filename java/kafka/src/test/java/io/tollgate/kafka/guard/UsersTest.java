@@ -2,22 +2,28 @@ package io.tollgate.kafka.guard;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.Principal;
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
 import io.tollgate.TollgateStats;
 import io.tollgate.kafka.config.Clock;
+import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
 import io.tollgate.kafka.report.Contexts;
+import io.tollgate.kafka.report.RaiseCommand;
+import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.report.TopClients;
 import java.lang.management.ManagementFactory;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import javax.management.MBeanAttributeInfo;
@@ -38,32 +44,46 @@ class UsersTest {
     private final Tollgate engine = Tollgate.create(
             TollgateConfig.builder().windowMs(WINDOW_MS).maxPrincipals(MOST).build());
     private final Users users = new Users(context, engine, new TopClients());
+    private final ProducerIdQuota quota = new ProducerIdQuota(
+            context,
+            engine,
+            users,
+            new TopClients(),
+            new ThrottleLog(context, new LiveQuotas(), new TopClients(), new RaiseCommand(Map::of)));
 
     @AfterEach
     void close() {
         beans.close();
+        quota.close();
         engine.close();
         assertEquals(0, context.faults().count());
     }
 
     @Test
-    void users_are_bounded_and_further_ones_share_one_handle() {
-        int first = users.handle("user-0", 0);
+    void users_are_bounded_and_further_ones_are_not_kept() {
+        quota.remember("user-0", 1, 0);
+        Principal first = users.kept("user-0");
         for (int i = 0; i < 10 * MOST; i++) {
-            users.handle("user-" + i, 0);
+            quota.remember("user-" + i, 1, 0);
         }
         assertEquals(MOST, users.size());
-        assertEquals(first, users.handle("user-0", 0));
-        assertEquals(Tollgate.OVERFLOW, users.handle("user-" + MOST, 0));
-        assertEquals(Tollgate.OVERFLOW, users.handle("user-" + (MOST + 1), 0));
-        assertNotEquals(Tollgate.OVERFLOW, first);
+        assertSame(first, users.principal("user-0", 0));
+        assertNull(users.kept("user-" + MOST));
+        assertNull(users.kept("user-" + (MOST + 1)));
+    }
+
+    @Test
+    void a_name_with_an_unpaired_surrogate_has_a_quota_too() {
+        quota.remember("a\ud800", 1, 0);
+        assertTrue(quota.isKnown("a\ud800", 1, 0));
+        assertEquals(1, engine.principals().length);
     }
 
     @Test
     void the_log_names_the_first_user_without_room_and_no_other() {
         try (Lines lines = new Lines()) {
             for (int i = 0; i < MOST + 3; i++) {
-                users.handle("user-" + i, 0);
+                quota.remember("user-" + i, 1, 0);
             }
             assertEquals(
                     List.of("Tollgate has no room for user user-" + MOST),
@@ -74,7 +94,7 @@ class UsersTest {
     @Test
     void a_dropped_user_leaves_the_map_and_jmx_and_its_room_to_others() throws Exception {
         for (int i = 0; i < MOST; i++) {
-            users.handle("user-" + i, 0);
+            quota.remember("user-" + i, 1, 0);
         }
         ObjectName bean = new ObjectName("kafka.server:type=ProducerIds,user=user-0");
         assertTrue(server.isRegistered(bean));
@@ -82,14 +102,16 @@ class UsersTest {
         users.sweep();
         assertEquals(0, users.size());
         assertFalse(server.isRegistered(bean));
-        assertNotEquals(Tollgate.OVERFLOW, users.handle("another", 10 * WINDOW_MS));
+        quota.remember("another", 1, 10 * WINDOW_MS);
+        assertNotNull(users.kept("another"));
     }
 
     @Test
     void a_users_bean_reads_the_engine() throws Exception {
         // The bean reads at the present time, by which time 0 may have left the window.
         long nowMs = Clock.nowMs();
-        int alice = users.handle("alice", nowMs);
+        Principal alice = users.principal("alice", nowMs);
+        users.keep("alice", alice);
         ObjectName bean = new ObjectName("kafka.server:type=ProducerIds,user=alice");
         assertEquals(0L, server.getAttribute(bean, "Admitted"));
         engine.track(alice, 1, nowMs);
@@ -145,7 +167,7 @@ class UsersTest {
             })
     void names_are_quoted_as_kafka_quotes_them(String user) throws Exception {
         String name = "kafka.server:type=ProducerIds,user=" + Sanitizer.jmxSanitize(user);
-        users.handle(user, 0);
+        quota.remember(user, 1, 0);
         assertTrue(server.isRegistered(new ObjectName(name)));
     }
 }
