@@ -59,9 +59,14 @@ endfunction()
 function(tollgate_system_libraries target result)
   set(folder "${PROJECT_BINARY_DIR}/empty")
   file(WRITE "${folder}/empty.rs" "")
+  set(flags "")
+  if(target MATCHES -musl)
+    # As in scripts/build-c. Otherwise rustc would name its own libunwind, which a C compiler lacks.
+    set(flags -Ctarget-feature=-crt-static)
+  endif()
   execute_process(
     COMMAND "${Tollgate_RUSTC}" --color never --target ${target} --crate-type staticlib --print native-static-libs
-      --out-dir "${folder}" "${folder}/empty.rs"
+      ${flags} --out-dir "${folder}" "${folder}/empty.rs"
     WORKING_DIRECTORY "${PROJECT_SOURCE_DIR}" ERROR_VARIABLE printed)
   file(REMOVE_RECURSE "${folder}")
   if(NOT printed MATCHES "native-static-libs: ([^\r\n]*)")
