@@ -253,6 +253,7 @@ test-c: lib
 test-library: java lib broker-jars
 	tests/install/library-page
 	tests/install/fetch
+	tests/install/targets windows
 
 test-c-all: lib
 	tests/c/run all
