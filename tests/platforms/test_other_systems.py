@@ -63,6 +63,11 @@ class OtherSystems(unittest.TestCase):
             if processor == "ARM64":
                 self.assertIn("LC_CODE_SIGNATURE", headers, "macOS on ARM64 loads no code without a signature")
 
+    def test_macos_27_accepts_the_offset_of_the_string_table(self) -> None:
+        for library in MACOS:
+            [offset] = re.findall(r"stroff (\d+)", self.inspect("llvm-objdump --macho --private-headers", library))
+            self.assertEqual(int(offset) % 8, 0, library)
+
     def test_windows_has_each_function_and_needs_only_its_own_libraries(self) -> None:
         self.assertEqual(functions(self.inspect("llvm-readobj --coff-exports", WINDOWS)), self.expected)
         needed = re.findall(r"Name: (\S+)", self.inspect("llvm-readobj --coff-imports", WINDOWS))
