@@ -38,7 +38,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [macos-15, macos-15-intel, windows-2025, ubuntu-24.04-arm]
+        include:
+          - {system: macos-15, processor: aarch64}
+          # GitHub retires its Macs with Intel processors, so this JVM runs under Rosetta.
+          - {system: macos-15, processor: x64}
+          - {system: windows-2025, processor: x64}
+          - {system: ubuntu-24.04-arm, processor: aarch64}
     runs-on: ${{ matrix.system }}
     timeout-minutes: 15
     steps:
@@ -47,6 +52,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 17
+          architecture: ${{ matrix.processor }}
       - uses: actions/download-artifact@v7
         with:
           name: dist
