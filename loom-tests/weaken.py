@@ -105,7 +105,7 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      r"Release, Relaxed\).is_ok\(\)", r"\g<0> || true",
      "racers_of_one_source_lose_no_count racers_for_a_free_counter_get_one_each "
      "racers_for_the_lightest_counter_get_one_each"),
-    ("a change of limits copies the counters of sources", "engine/limits/mod.rs",
+    ("a change of limits copies the counters of sources", "engine/limits.rs",
      r"Arc::make_mut\(sources\).decay = ", r"let memory = self.reserve_for_name(0).unwrap(); "
      r"let copy = super::principal::SharedSources::new(memory); let now = sources.decay.at(now_ms); "
      r"let old = sources.counts().heaviest(now); Arc::make_mut(sources).shared = Arc::new(copy); "
@@ -198,15 +198,16 @@ ROWS: list[tuple[str, str, str, str, str]] = [
     ("who finds a principal that is not listed does not apply its limits", "engine/mod.rs",
      r"self.list\(id, None\);", "",
      "a_quota_set_before_a_name_is_found_holds"),
-    ("changes of limits are counted relaxed", "engine/limits/mod.rs",
+    ("changes of limits are counted relaxed", "engine/limits.rs",
      r"count, AcqRel", "count, crate::sync::Ordering::Relaxed",
      "a_quota_set_while_its_name_is_interned_holds a_quota_cleared_while_its_name_is_interned_is_gone "
      "a_default_set_while_a_name_is_interned_holds"),
-    ("the count of those changes is read relaxed", "engine/limits/mod.rs",
+    ("the count of those changes is read relaxed", "engine/limits.rs",
      r"load\(Acquire\)", "load(crate::sync::Ordering::Relaxed)",
      "a_quota_set_while_its_name_is_interned_holds"),
-    ("a principal that has the quota is not swapped", "engine/limits/mod.rs",
-     r"self.set_limits\(next,", r"if next.quota_state.quota() == limits.quota { return None } \g<0>",
+    ("a principal that has the quota is not swapped", "engine/limits.rs",
+     r"self.set_limits\(next, next",
+     r"if next.quota_state.quota() == self.limits.default_quota.load().as_deref().copied() { return None } \g<0>",
      "of_two_quotas_set_at_once_the_stored_one_holds"),
     ("an event's time is written relaxed", "rate/windowed.rs",
      r"now, Release", "now, Relaxed",

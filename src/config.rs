@@ -25,8 +25,7 @@ pub const MIN_MEMORY_BYTES: u64 = 1 << 20;
 pub const MIN_MEMORY_BYTES: u64 = 1 << 11;
 pub const MAX_MEMORY_BYTES: u64 = 1 << 40;
 /// Memory that the registry takes for each principal that may come: its slot and its place in the
-/// stack of free slots (28), a counter in each of twelve rows (96), and its parts of the index (32)
-/// and of the map of limits (4).
+/// stack of free slots (28), a counter in each of twelve rows (96), and its part of the index (32).
 const BYTES_PER_PRINCIPAL_SLOT: u64 = 160;
 /// A limiter has no such counters.
 const BYTES_PER_TENANT_SLOT: u64 = 64;
@@ -275,7 +274,8 @@ impl ConfigBuilder {
         self
     }
 
-    /// Sets how many principals the engine can hold. Default: 10,000.
+    /// Sets how many principals the engine can hold, beside as many with limits of their own.
+    /// Default: 10,000.
     #[must_use]
     pub fn max_principals(mut self, max_principals: u32) -> Self {
         self.config.max_principals = max_principals;

@@ -6,17 +6,16 @@
 //! All numbers are little-endian. A u64 length precedes strings and lists.
 //!
 //! ```text
-//! "TOLLGATE"  version u32  seed u64  taken_ms u64  lead_ms u64  period_ms u64
-//! principals: [ name, is_overflow u8, has_spare_slot u8, last_call u64,
+//! "TOLLGATE"  version u32  seed u64  taken_ms u64  lead_ms u64  period_ms u64  is_limiter u8
+//! principals: [ name, label, has_own_key_limit u8, key_limit u64, has_spare_slot u8, last_call u64,
 //!               known admitted throttled re_recorded ghost_hits u64,
-//!               balance, has_set_aside u8, if so ( since_ms until_ms charged u64, balance ),
+//!               balance, is_quota_in_force u8,
 //!               open u8,
 //!               small: [ key u64, recorded_ms u64 ],
 //!               layers: [ start_ms capacity growth recorded moved salt u64, words: [ u64 ] ],
 //!               first_keys room_keys room_bytes u64 (what the table has paid for),
 //!               periods: [ start_ms u64 ] (of the table),
 //!               pages: [ first u64, keys: [ age << 53 | fingerprint u64 ] ] ]
-//! limits_bytes u64 (the memory of the limits of names)
 //! XXH3-64 of all before
 //!
 //! balance: tokens f64 (NaN: no quota), reserve f64, per_hour burst f64 (of these tokens),
@@ -26,6 +25,9 @@
 //! The bits of a layer only mean something under the seed with which they were set. So the snapshot
 //! holds the seed, and a restored engine goes on with it: keep the file as secret as the seed.
 //! Times are by the host's clock, so use one that goes on when the host restarts.
+//!
+//! The principals with limits of their own come first. A label has the bytes of a limiter's tenant
+//! whose name is a hash, and is otherwise empty.
 //!
 //! The settings may differ from those of the old engine. With a shorter window less is live. A new
 //! layer count or false-positive rate holds for new layers. What no longer fits is left out and
@@ -41,19 +43,12 @@
 //!
 //! While the host is down, each principal's tokens refill at the rate of the quota that it had.
 //!
-//! A restore puts every name under the default quota. If a name had a quota of its own, the engine
-//! sets the tokens of that quota aside, and gives them back when the host sets the quota again.
-//! Until then, each new key is charged both to the default quota and to the tokens that were set
-//! aside. These tokens survive any number of restarts. The engine drops them if the name makes a
-//! call when a window has passed since the first of those restarts.
-//!
-//! Each principal keeps the memory that it had reserved. The memory that the limits of single names
-//! took stays reserved, too, for the limits that the host sets within a window. A further restart
-//! within that window keeps the unused part, and begins a new window.
+//! A principal keeps its own limits, and the memory that it had reserved. If it finds no room, the
+//! restore fails. All other principals get the defaults of the new settings.
 //!
 //! # Older versions
 //!
-//! The layout above is version 7. Versions 2 to 6 lack what the later ones have added:
+//! The layout above is version 8. Versions 2 to 7 lack what the later ones have added:
 //!
 //! - **Version 3** added salted layers, and `lead_ms`, the correction for a clock that was set.
 //!   Older layers go on without a salt until they expire, and the correction is 0.
@@ -64,12 +59,19 @@
 //!   old period early under a shorter window. Last, it added `salt` and `has_spare_slot`. Without
 //!   them, the salt is computed again, and no principal has a spare slot.
 //! - **Version 6** added the quota of the saved tokens (`per_hour`, `burst`, `is_own_quota`). Older
-//!   tokens refill under the default quota, and under the first quota that is set for the name
-//!   within a window.
-//! - **Version 7** added the balance that is set aside. In an older snapshot, the one saved balance
-//!   stands for both. It also added the reserved memory (`first_keys`, `room_keys`, `room_bytes`,
-//!   `limits_bytes`). Without that, a table gets room for its keys, and in a full memory the limit
-//!   of a name may not fit again.
+//!   tokens refill under the default quota.
+//! - **Version 7** added the reserved memory (`first_keys`, `room_keys`, `room_bytes`). Without
+//!   that, a table gets room for its keys.
+//! - **Version 8** added `is_limiter`, `label`, the own key limit and `is_quota_in_force`. From an
+//!   older snapshot, a principal gets only its own quota, or its last one if it was exempt. A
+//!   limiter refuses such a snapshot only if it has layers and no table.
+//!
+//! Older versions also have parts that version 8 lacks:
+//!
+//! - `is_overflow u8` follows the name. It marks the one principal that all names without room
+//!   shared. Its keys belong to no name, so a restore keeps only its counters, in the totals.
+//! - Version 7 has a flag in place of `is_quota_in_force`. If that is set, `since_ms until_ms
+//!   admitted u64` and the balance of an own quota follow. An unused u64 follows the principals.
 
 use crate::file;
 use std::fmt;
@@ -80,7 +82,7 @@ use xxhash_rust::xxh3::xxh3_64;
 pub(crate) const MAGIC: &[u8; 8] = b"TOLLGATE";
 /// Raise it when a snapshot holds something new. Read that with [`Reader::number_since`], so that
 /// older snapshots still open. List the version above, and in docs/library-formats.md.
-pub(crate) const VERSION: u32 = 7;
+pub(crate) const VERSION: u32 = 8;
 const OLDEST_VERSION: u32 = 2;
 
 /// Why the bytes of a snapshot were refused.
@@ -93,6 +95,10 @@ pub enum SnapshotError {
     Version(u32),
     /// The snapshot is cut or changed: its checksum is wrong.
     Damaged,
+    /// The snapshot is a limiter's, and an engine was to restore it, or the reverse.
+    OtherType,
+    /// The settings have no room for all principals that have limits of their own.
+    NoRoomForLimits,
 }
 
 impl fmt::Display for SnapshotError {
@@ -106,6 +112,8 @@ impl fmt::Display for SnapshotError {
                 let known = format!("versions {OLDEST_VERSION} to {VERSION}");
                 write!(f, "snapshot version {version}: this library reads {known}; start empty")
             }
+            Self::OtherType => f.write_str("this is a snapshot of another type: an Engine and a KeyLimiter each restore only their own"),
+            Self::NoRoomForLimits => f.write_str("the snapshot has more names with their own limits than fit: raise their maximum number, or max_memory_bytes"),
             Self::Damaged => {
                 f.write_str("the snapshot is cut or damaged: its checksum does not fit; start empty")
             }
@@ -139,6 +147,8 @@ pub(crate) struct Head {
     pub(crate) lead_ms: u64,
     /// Older versions have 0.
     pub(crate) period_ms: u64,
+    /// Whether a limiter took the snapshot, and not an engine. Older versions have `None`.
+    pub(crate) is_limiter: Option<bool>,
 }
 
 impl Head {
@@ -146,11 +156,15 @@ impl Head {
         let [seed, taken_ms] = reader.numbers()?;
         let lead_ms = reader.number_since(3)?;
         let period_ms = reader.number_since(5)?;
-        Some(Self { seed, taken_ms, lead_ms, period_ms })
+        let is_limiter = if reader.version < 8 { None } else { Some(reader.flag()?) };
+        Some(Self { seed, taken_ms, lead_ms, period_ms, is_limiter })
     }
 
     pub(crate) fn write(self, writer: &mut Writer) {
         writer.numbers([self.seed, self.taken_ms, self.lead_ms, self.period_ms]);
+        if let Some(is_limiter) = self.is_limiter {
+            writer.byte(is_limiter.into());
+        }
     }
 
     /// A key may have come until the end of the period in which it was recorded. If periods are

@@ -59,7 +59,7 @@ fn escaped(name: &str) -> String {
 }
 
 fn page(limiter: &KeyLimiter) -> String {
-    // A map, because a tenant may come twice. One of over 64 bytes has no name, and is left out.
+    // A map, because a tenant may come twice. One that is not listed as text is left out.
     let mut tenants = BTreeMap::new();
     limiter.for_each_tenant(|tenant, usage| {
         if let Some(Key::Text(name)) = tenant {

@@ -186,7 +186,7 @@ impl Engine {
     /// Returns whether a name without a place would get a slot and memory now.
     fn has_room_for(&self, name: &str, now_ms: u64) -> bool {
         let bytes = PrincipalValue::bytes_for(name, EXACT_SET_CAPACITY as u8, &self.config);
-        let has_slot = self.principal_count() < self.config.max_principals();
+        let has_slot = self.principal_count() < self.config.max_principals() + self.limits.own_count();
         // A full memory makes room by evicting layers, unless that has just failed.
         has_slot
             && self.names_budget.has_free(bytes)

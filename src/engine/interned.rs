@@ -7,7 +7,7 @@
 //! Terms are defined in [`engine`](crate::engine#terms).
 
 use super::principal::PrincipalId;
-use super::Engine;
+use super::{Engine, OwnLimits};
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{Arc, AtomicU64};
 use std::fmt;
@@ -82,7 +82,7 @@ impl fmt::Debug for Principal {
 impl Engine {
     /// Returns the principal with this name, and advances the engine's time to `now_ms`.
     ///
-    /// The principal takes a place in the engine only with its first key. So a program that reads
+    /// The principal takes a place in the engine only with its first key or its own limit. So to read
     /// the statistics of `intern(name)` creates nothing, and keeps no principal from going idle.
     #[must_use]
     pub fn intern(&self, name: &str, now_ms: u64) -> Principal {
@@ -121,7 +121,7 @@ impl Engine {
     #[cold]
     pub(super) fn find_or_add(&self, principal: &Principal) -> Option<PrincipalId> {
         principal.update(|name| {
-            let id = self.retry_with_sweep(|| self.add(name).ok_or(())).ok();
+            let id = self.retry_with_sweep(|| self.add(name.into(), OwnLimits::default()).ok_or(())).ok();
             if id.is_none() {
                 self.overflow_interns.fetch_add(1, Relaxed);
             }

@@ -19,8 +19,8 @@
 //! - A *slot* is a numbered place in the registry that holds one principal at a time.
 //! - A *handle* ([`PrincipalId`]) is the number by which a call finds its principal. It is *stale*
 //!   once that principal has been dropped. No host sees a handle.
-//! - A principal is *idle* after a window without a call. A *sweep* drops idle principals, and
-//!   frees the memory of expired keys.
+//! - A principal is *idle* after a window without a call. A *sweep* drops idle principals that have
+//!   no limits of their own, and frees the memory of expired keys.
 //! - Limits may change while a principal is being created. So callers get its handle only once it
 //!   is *listed*: marked as having the latest limits.
 //!
@@ -54,12 +54,13 @@ use crate::config::{Config, BYTES_PER_ENGINE};
 use crate::error::{within, ConfigError};
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::ring::Window;
-use crate::sync::{AtomicU64, Ordering::Relaxed};
+use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use crate::time::{EngineTime, MAX_REAL_MS};
 use crossbeam_utils::CachePadded;
 use keys::{table::Table, SharedGrowth};
 use limits::Limits;
 use maintenance::{Shortage, Sweeper};
+use name::Label;
 use principal::{Loaded, PrincipalValue, State, View, NO_KEY_LIMIT};
 use registry::{Registry, Rows, Slot};
 use totals::CumulativeCounts;
@@ -70,6 +71,7 @@ mod interned;
 mod keys;
 mod limits;
 mod maintenance;
+mod name;
 mod principal;
 mod registry;
 mod required_memory;
@@ -83,6 +85,8 @@ mod totals;
 pub(crate) use admit::Outcome;
 pub use admit::Pinned;
 pub use interned::Principal;
+pub(crate) use limits::OwnLimits;
+pub(crate) use name::Name;
 pub(crate) use principal::PrincipalId;
 pub use size::FilterSize;
 pub(crate) use tenants::Usage;
@@ -204,15 +208,6 @@ impl Engine {
         within("now_ms", now_ms, 0, Self::MAX_TIME_MS, " (milliseconds)")
     }
 
-    /// Checks a host's time like [`check_time`](Self::check_time), unless a limiter's clock gave it.
-    fn check_host_time(&self, now_ms: u64) -> Result<(), ConfigError> {
-        if self.config.has_only_tables {
-            Ok(())
-        } else {
-            Self::check_time(now_ms)
-        }
-    }
-
     #[inline]
     fn window(&self, now_ms: u64) -> Window {
         Window { now_ms, window_ms: self.config.window_ms(), period_ms: self.period_ms }
@@ -225,11 +220,10 @@ impl Engine {
     }
 
     /// Returns the handle of a name's principal, and creates the principal if it is missing.
-    /// Returns `None` if there is no slot or no memory for it.
-    pub(crate) fn add(&self, name: &str) -> Option<PrincipalId> {
-        let Some(id) = self.registry.find(name) else {
-            return self.add_principal(name, self.window(self.time.latest_ms()));
-        };
+    /// Returns `None` if there is no slot or no memory for it. `coming` are the own limits that the
+    /// caller is about to set.
+    pub(crate) fn add(&self, name: Name<'_>, coming: OwnLimits) -> Option<PrincipalId> {
+        let Some(id) = self.registry.find(name.text) else { return self.add_principal(name, coming) };
         if !self.registry.is_listed(id) {
             // Another thread has added the principal, but may have stalled before listing it.
             self.list(id, None);
@@ -239,30 +233,45 @@ impl Engine {
 
     /// Creates the principal of a name, marks it as listed, and returns its handle. Returns `None`
     /// if there is no slot or no memory for it.
-    fn add_principal(&self, name: &str, window: Window) -> Option<PrincipalId> {
+    fn add_principal(&self, name: Name<'_>, coming: OwnLimits) -> Option<PrincipalId> {
+        let window = self.window(self.time.latest_ms());
         let changes = self.limits.changes();
-        let limits = self.limits.of(name);
-        let prepaid_keys = PrincipalValue::prepaid_keys_for(limits.key_limit, &self.config);
-        let rows = if limits.is_own() { Rows::MainOrSpare } else { Rows::Main };
-        let mut principal = self
-            .registry
-            .create(name, rows, prepaid_keys, &self.config, |bytes| self.reserve_for_name(bytes))?;
-        if limits.key_limit != NO_KEY_LIMIT {
+        let key_limit = self.limits.key_limit(coming);
+        let prepaid_keys = PrincipalValue::prepaid_keys_for(key_limit, &self.config);
+        let label = name.label.map_or(Some(None), |bytes| Label::new(bytes, &self.budget).map(Some))?;
+        let reserve = |bytes| self.reserve_for_name(bytes);
+        let mut principal =
+            self.registry.create(name.text, self.rows_for(coming), prepaid_keys, &self.config, reserve)?;
+        principal.label = label;
+        // A table's periods start with its first key, and an own limit may come long before that.
+        if key_limit != NO_KEY_LIMIT && !coming.any() {
             principal.keys.set_table(Table::empty(prepaid_keys.into(), window), window);
         }
-        self.set_limits(&mut principal, limits, window);
+        self.set_limits(&mut principal, OwnLimits::default(), window);
         let own_id = principal.id;
         // If another thread has added the name first, list and return that thread's principal.
-        let id = self.registry.add(name, principal, window.now_ms)?;
+        let id = self.registry.add(name.text, principal, window.now_ms)?;
         self.list(id, (id == own_id).then_some(changes));
         Some(id)
     }
 
+    /// Returns the rows in which a new principal with these own limits may get a slot. The spare
+    /// row takes such principals, and as many others as they keep out of the main row.
+    fn rows_for(&self, own: OwnLimits) -> Rows {
+        let with_own = self.limits.own_count();
+        let has_room = with_own > 0 && self.principal_count() < self.config.max_principals() + with_own;
+        if own.any() || has_room {
+            Rows::MainOrSpare
+        } else {
+            Rows::Main
+        }
+    }
+
     /// Returns the value that a name without a place would get. It has no keys, and no memory.
-    fn unused(&self, name: &str, window: Window) -> PrincipalValue {
+    fn unused(&self, window: Window) -> PrincipalValue {
         let mut value =
-            PrincipalValue::new(PrincipalId::NONE, name.into(), 0, NameMemory::none(&self.budget), 0);
-        self.set_limits(&mut value, self.limits.of(name), window);
+            PrincipalValue::new(PrincipalId::NONE, Arc::default(), 0, NameMemory::none(&self.budget), 0);
+        self.set_limits(&mut value, OwnLimits::default(), window);
         value
     }
 }
@@ -325,7 +334,7 @@ impl Engine {
         };
         self.with_handle(principal, |id| self.retry(id, at_ms, &mut read_view)).unwrap_or_else(|| {
             let window = self.window(at_ms);
-            read(&State::of_unpublished(&self.unused(principal.name(), window), window))
+            read(&State::of_unpublished(&self.unused(window), window))
         })
     }
 

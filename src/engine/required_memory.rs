@@ -17,7 +17,7 @@ impl Config {
     /// active keys each. It assumes a key limit of `keys`, and a `max_principals` of `principals`.
     ///
     /// The result allows for principal names of up to 64 bytes. It does not include the memory for
-    /// limits that are set for individual principals, or for the counters of
+    /// further principals with limits of their own, or for the counters of
     /// [`Engine::track_from`](crate::Engine::track_from).
     ///
     /// # Examples

@@ -4,27 +4,26 @@
 //! principal completely before it publishes it. The restore may have less memory than the saved
 //! keys need, so it hands out memory in this order:
 //!
-//! 1. Each principal gets a slot, and memory for its name.
-//! 2. Memory is set aside for the limits of single principals, which the host will set again.
-//! 3. The keys get memory in parts (keys/saved.rs). The newest keys of all principals come first,
+//! 1. Each principal gets a slot, and memory for its name. Those with their own limits come first.
+//! 2. The keys get memory in parts (keys/saved.rs). The newest keys of all principals come first,
 //!    and expired keys last.
-//! 4. The tables get back their unused capacity.
+//! 3. The tables get back their unused capacity.
 //!
 //! If the memory limit is unchanged, everything fits, and each principal gets the memory that it
 //! had.
 //!
-//! An *expired principal* has been unused for a window, and its quota has refilled. Any other is a
-//! *live principal*. Expired principals get only the slots and the memory that the live ones leave.
+//! An *expired principal* has been unused for a window, has no limits of its own, and its quota has
+//! refilled. Any other is a *live principal*. Expired principals get only the slots and the memory
+//! that the live ones leave.
 //!
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`table`](crate::engine::keys::table#terms).
 
 use super::keys::{table::SLICES_PER_PERIOD, SavedKeys};
-use super::limits::ReservedForLimits;
 use super::principal::PrincipalValue;
 use super::registry::{Rows, SlotRef};
-use super::Engine;
-use crate::config::{Config, BYTES_PER_ENGINE};
+use super::{Engine, Label, OwnLimits};
+use crate::config::{Config, BYTES_PER_ENGINE, MAX_MEMORY_BYTES};
 use crate::memory::can_allocate;
 use crate::memory::NameMemory;
 use crate::quota::state::QuotaState;
@@ -38,6 +37,7 @@ use std::io;
 /// A principal that is being restored. It has a slot, and its saved keys still wait for memory.
 struct SavedPrincipal<'a> {
     principal: PrincipalValue,
+    own: OwnLimits,
     last_call_ms: u64,
     keys: SavedKeys<'a>,
     /// The number of parts of the saved keys that have been granted memory.
@@ -55,6 +55,8 @@ struct Progress<'a> {
     /// The names of the principals that have been read so far, to detect duplicates.
     names: HashSet<&'a str>,
     restored: Restored,
+    /// Why the restore has stopped, if it has.
+    error: SnapshotError,
 }
 
 /// The two groups of saved principals. A restore handles all live ones before the expired ones.
@@ -72,13 +74,14 @@ impl Engine {
     /// The engine uses the snapshot's hash seed, not the config's. `now_ms` must come from the same
     /// clock as the times that the saved engine was given.
     ///
-    /// Set each principal's quota and key limit again before you use the principal. Its quota then
-    /// allows as many new keys as it would have without the restart.
+    /// Each principal keeps its own limits, and what is left of its quota. The defaults are those
+    /// of `config`.
     ///
     /// # Errors
     /// Returns an error if the bytes are truncated or damaged, or have a format version that this
     /// library cannot read. In that case, create an empty engine with [`new`](Self::new), and keep
-    /// the bytes if you may want them back.
+    /// the bytes if you may want them back. It is also an error if a limiter has saved the bytes,
+    /// or if `config` has no room for the principals with their own limits.
     ///
     /// If the system has no memory for the engine, the process ends, as it does for any allocation
     /// in Rust. [`try_restore`](Self::try_restore) returns an error instead.
@@ -101,7 +104,7 @@ impl Engine {
     pub fn restore(config: Config, snapshot: &[u8], now_ms: u64) -> Result<(Self, Restored), SnapshotError> {
         // `Reader::new` verifies the checksum. So invalid contents come from another program that
         // writes this format.
-        Self::from_reader(config, &mut Reader::new(snapshot)?, now_ms).ok_or(SnapshotError::Damaged)
+        Self::from_reader(config, &mut Reader::new(snapshot)?, now_ms)
     }
 
     /// Creates an engine from a snapshot like [`restore`](Self::restore), but first checks that the
@@ -109,53 +112,77 @@ impl Engine {
     ///
     /// # Errors
     /// Returns `OutOfMemory` if the system has too little memory, with a message that says how many
-    /// bytes are needed. Returns `InvalidData`, which wraps a [`SnapshotError`], if the snapshot is
-    /// invalid.
+    /// bytes are needed, and for [`SnapshotError::NoRoomForLimits`]. Returns `InvalidData`, which
+    /// wraps a [`SnapshotError`], if the snapshot is invalid.
     pub fn try_restore(config: Config, snapshot: &[u8], now_ms: u64) -> io::Result<(Self, Restored)> {
-        let invalid = |error| io::Error::new(io::ErrorKind::InvalidData, error);
+        let invalid = |error| match error {
+            SnapshotError::NoRoomForLimits => io::Error::new(io::ErrorKind::OutOfMemory, error),
+            _ => io::Error::new(io::ErrorKind::InvalidData, error),
+        };
         let mut reader = Reader::new(snapshot).map_err(invalid)?;
         let bytes = max_bytes_to_restore(&config, reader.clone());
         if !can_allocate(bytes) {
             return Err(out_of_memory("a restore", bytes));
         }
-        Self::from_reader(config, &mut reader, now_ms).ok_or_else(|| invalid(SnapshotError::Damaged))
+        Self::from_reader(config, &mut reader, now_ms).map_err(invalid)
     }
 
-    fn from_reader(config: Config, reader: &mut Reader<'_>, now_ms: u64) -> Option<(Self, Restored)> {
-        let head = Head::read(reader)?;
+    fn from_reader(
+        config: Config,
+        reader: &mut Reader<'_>,
+        now_ms: u64,
+    ) -> Result<(Self, Restored), SnapshotError> {
+        let head = Head::read(reader).ok_or(SnapshotError::Damaged)?;
+        if head.is_limiter.is_some_and(|is_limiter| is_limiter != config.has_only_tables) {
+            return Err(SnapshotError::OtherType);
+        }
         let mut engine = Self::new(config.with_seed(head.seed));
         engine.time.resume(head.taken_ms, head.lead_ms, now_ms);
-        let restored = engine.read_principals(reader, head)?;
-        Some((engine, restored))
+        let mut progress = Progress {
+            group: Group::Live,
+            has_skipped: false,
+            names: HashSet::new(),
+            restored: Restored::default(),
+            error: SnapshotError::Damaged,
+        };
+        engine.read_principals(reader, head, &mut progress).ok_or(progress.error)?;
+        Ok((engine, progress.restored))
     }
 
     /// Restores all principals into this new engine. Returns `None` if the snapshot is invalid.
     // Not inlined, so that this stack frame and that of `Engine::new` are not needed at once.
     // tollgate.h promises that 16 kB of stack are enough.
     #[inline(never)]
-    fn read_principals(&mut self, reader: &mut Reader<'_>, head: Head) -> Option<Restored> {
+    fn read_principals<'a>(
+        &mut self,
+        reader: &mut Reader<'a>,
+        head: Head,
+        progress: &mut Progress<'a>,
+    ) -> Option<()> {
         let window = self.window(self.time.latest_ms());
-        let mut progress = Progress {
-            group: Group::Live,
-            has_skipped: false,
-            names: HashSet::new(),
-            restored: Restored::default(),
-        };
         let mut second_reader = reader.clone();
-        let live = self.read_group(reader, head, window, &mut progress)?;
-        let for_limits = self.reserve_without_eviction(reader.number_since(7)?);
-        self.limits.reserved =
-            for_limits.map(|memory| ReservedForLimits { memory, restored_ms: window.now_ms });
+        let live = self.read_group(reader, head, window, progress)?;
+        if reader.version == 7 {
+            let [_limits_bytes] = reader.numbers()?;
+        }
         if !reader.rest.is_empty() {
+            return None;
+        }
+        // An older snapshot does not say its type. A limiter puts each key into a table.
+        let has_no_table = live.iter().all(|saved| saved.keys.table.starts_ms.is_empty());
+        let is_of_engine =
+            head.is_limiter.is_none() && has_no_table && live.iter().any(|saved| saved.keys.has_layers());
+        if is_of_engine && self.config.has_only_tables {
+            progress.error = SnapshotError::OtherType;
             return None;
         }
         self.fill_and_insert(live, head, window, &mut progress.restored)?;
         if progress.has_skipped {
             progress.group = Group::Expired;
-            let expired = self.read_group(&mut second_reader, head, window, &mut progress)?;
+            let expired = self.read_group(&mut second_reader, head, window, progress)?;
             self.fill_and_insert(expired, head, window, &mut progress.restored)?;
         }
-        Some(progress.restored)
+        Some(())
     }
 
     /// Reads all saved principals, and returns the live or the expired ones, as `progress.group`
@@ -192,9 +219,9 @@ impl Engine {
             principal.keys = keys.restore(*parts, head, window, &self.budget)?;
         }
         self.reserve_tables(&mut principals, window)?;
-        for SavedPrincipal { mut principal, last_call_ms, .. } in principals {
+        for SavedPrincipal { mut principal, own, last_call_ms, .. } in principals {
             // Set the limits last, because a higher key limit grows the table into free memory.
-            self.set_limits(&mut principal, self.limits.defaults(), window);
+            self.set_limits(&mut principal, own, window);
             self.registry.insert(principal, last_call_ms)?;
         }
         Some(())
@@ -218,6 +245,29 @@ impl Engine {
         Some(())
     }
 
+    /// Takes a slot and memory for a saved principal, and returns its empty value. Returns `None`
+    /// if there is no room.
+    fn place_saved(
+        &self,
+        name: &str,
+        label: &[u8],
+        own: OwnLimits,
+        has_spare_slot: bool,
+        prepaid_keys: u8,
+    ) -> Option<PrincipalValue> {
+        let label = if label.is_empty() { None } else { Some(Label::new(label, &self.budget)?) };
+        let rows = if has_spare_slot { Rows::MainOrSpare } else { self.rows_for(own) };
+        if own.any() && !self.limits.count_own(self.config.max_principals()) {
+            return None;
+        }
+        let reserve = |bytes| self.reserve_without_eviction(bytes);
+        let empty = self.registry.create(name, rows, prepaid_keys, &self.config, reserve);
+        if own.any() && empty.is_none() {
+            self.limits.uncount_own();
+        }
+        Some(PrincipalValue { label, ..empty? })
+    }
+
     fn reserve_without_eviction(&self, bytes: u64) -> Option<NameMemory> {
         Some(NameMemory::new(self.names_budget.reserve(bytes)?, self.budget.reserve(bytes)?))
     }
@@ -234,17 +284,22 @@ impl Engine {
         progress: &mut Progress<'a>,
     ) -> Option<Option<SavedPrincipal<'a>>> {
         let name = str::from_utf8(reader.slice::<1>()?.as_flattened()).ok()?;
-        let is_overflow = reader.flag()?;
-        let rows = if reader.version >= 5 && reader.flag()? { Rows::MainOrSpare } else { Rows::Main };
+        let is_overflow = reader.version < 8 && reader.flag()?;
+        let label = if reader.version < 8 { &[] } else { reader.slice::<1>()?.as_flattened() };
+        let has_own_key_limit = reader.version >= 8 && reader.flag()?;
+        // A limiter's tenant always has a key limit.
+        let max_key_limit = if self.config.has_only_tables { MAX_MEMORY_BYTES } else { u64::MAX };
+        let key_limit = has_own_key_limit.then_some(reader.number_since(8)?.min(max_key_limit));
+        let has_spare_slot = reader.version >= 5 && reader.flag()?;
         let [last_call_ms, known, admitted, throttled, re_recorded, ghost_hits] = reader.numbers()?;
-        let kept_ms = head.taken_ms..window.now_ms + window.window_ms;
-        let mut quota_state =
-            QuotaState::read(reader, self.config.limiter_config(), self.config.default_quota(), kept_ms)?;
-        quota_state.end_wait(last_call_ms);
+        let (quota_state, has_own_quota) = QuotaState::read(
+            reader,
+            self.config.limiter_config(),
+            self.config.default_quota(),
+            head.taken_ms,
+        )?;
+        let own = OwnLimits { quota: has_own_quota.then(|| quota_state.quota()), key_limit };
         let is_idle = !window.is_live(last_call_ms);
-        if is_idle {
-            quota_state.renew_if_full(window.now_ms);
-        }
         let keys = SavedKeys::read(reader, head, window, |keys| {
             PrincipalValue::prepaid_keys_for(keys, &self.config)
         })?;
@@ -258,20 +313,19 @@ impl Engine {
             }
             return Some(None);
         }
-        let is_expired = is_idle && quota_state.is_as_new(self.config.limiter_config(), window.now_ms);
+        let is_expired = is_idle && !own.any() && quota_state.is_full(window.now_ms);
         if is_expired != (progress.group == Group::Expired) {
             progress.has_skipped = true;
             return Some(None);
         }
-        let Progress { names, restored, .. } = progress;
+        let Progress { names, restored, error, .. } = progress;
         // A principal is left out if it repeats a name, or gets no slot or memory.
-        let empty = if names.insert(name) {
-            let reserve = |bytes| self.reserve_without_eviction(bytes);
-            self.registry.create(name, rows, keys.table.prepaid_keys, &self.config, reserve)
-        } else {
-            None
-        };
-        let Some(empty) = empty else {
+        let create = || self.place_saved(name, label, own, has_spare_slot, keys.table.prepaid_keys);
+        let Some(empty) = names.insert(name).then(create).flatten() else {
+            if own.any() && reader.version >= 8 {
+                *error = SnapshotError::NoRoomForLimits;
+                return None;
+            }
             restored.principals_left_out += u64::from(!is_expired);
             restored.layers_left_out += keys.layers() as u64;
             return Some(None);
@@ -282,14 +336,13 @@ impl Engine {
         empty.shared.re_recorded.store(re_recorded, Relaxed);
         empty.shared.ghost_hits.store(ghost_hits, Relaxed);
         let principal = PrincipalValue { quota_state, admitted, ..empty };
-        Some(Some(SavedPrincipal { principal, last_call_ms, keys, parts: 0 }))
+        Some(Some(SavedPrincipal { principal, own, last_call_ms, keys, parts: 0 }))
     }
 
     /// Returns what the engine remembers, as bytes for [`restore`](Self::restore).
     ///
     /// Other calls may run meanwhile. A key that they admit may or may not be in the snapshot. The
-    /// host must keep the quotas and key limits of individual principals itself, and set them again
-    /// after a restore. The bytes contain the engine's hash seed, so keep them secret.
+    /// bytes contain the engine's hash seed, so keep them secret.
     ///
     /// # Panics
     /// Panics if the system has no memory for the bytes. [`try_snapshot`](Self::try_snapshot) does
@@ -308,15 +361,22 @@ impl Engine {
         let window = self.window(now_ms);
         let max_bytes = self.budget.used();
         let mut writer = Writer::new(VERSION, max_bytes);
-        Head { seed: self.config.seed(), taken_ms: now_ms, lead_ms, period_ms: window.period_ms }
-            .write(&mut writer);
-        let principals = self.principals();
+        Head {
+            seed: self.config.seed(),
+            taken_ms: now_ms,
+            lead_ms,
+            period_ms: window.period_ms,
+            is_limiter: Some(self.config.has_only_tables),
+        }
+        .write(&mut writer);
+        let mut handles: Vec<_> = self.registry.handles().filter(|&id| self.registry.is_listed(id)).collect();
+        handles.sort_by_cached_key(|&id| self.view(id, |view| view.own_limits().any()) != Some(true));
+        let principals = handles.into_iter().filter_map(|id| self.copy_of(id));
         let with_slots =
             principals.filter_map(|principal| Some((self.registry.slot(principal.id)?, principal)));
         writer.list(with_slots, |writer, (slot, principal)| {
             self.write_principal(writer, slot, &principal, window);
         });
-        writer.numbers([self.limits.bytes_to_save(window)]);
         writer.finish().ok_or_else(|| out_of_memory("a snapshot", max_bytes))
     }
 
@@ -328,8 +388,9 @@ impl Engine {
         window: Window,
     ) {
         writer.list(principal.name.bytes(), Writer::byte);
-        let is_overflow = false;
-        writer.byte(is_overflow.into());
+        writer.list(principal.label.iter().flat_map(|label| label.bytes.iter().copied()), Writer::byte);
+        writer.byte(principal.has_own_key_limit.into());
+        writer.numbers([principal.key_limit]);
         writer.byte((self.registry.rows_of(principal.id) == Rows::MainOrSpare).into());
         writer.numbers([slot.last_call_ms.load(Relaxed), principal.known(slot.known()), principal.admitted]);
         let shared = &principal.shared;
@@ -338,7 +399,7 @@ impl Engine {
             shared.re_recorded.load(Relaxed),
             shared.ghost_hits.load(Relaxed),
         ]);
-        principal.quota_state.write(writer, window.now_ms);
+        principal.quota_state.write(writer, principal.has_own_quota, window.now_ms);
         principal.keys.write(writer, principal.prepaid_keys, window);
     }
 }

@@ -47,8 +47,7 @@ impl Engine {
             let known = self.registry.slot(id)?.known();
             Some(self.copy_of(id)?.stats(known, window))
         };
-        self.with_handle(principal, read)
-            .unwrap_or_else(|| self.unused(principal.name(), window).stats(0, window))
+        self.with_handle(principal, read).unwrap_or_else(|| self.unused(window).stats(0, window))
     }
 
     /// Returns the statistics of all principals together, including dropped ones.

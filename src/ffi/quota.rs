@@ -1,7 +1,8 @@
 //! Changes quotas and key limits while the engine runs. They hold from the next call on.
 
 use super::boundary::borrow_str;
-use super::engine::tollgate_engine;
+use super::engine::{ask, tollgate_engine};
+use super::principals::tollgate_principal;
 use super::status::{attempt, attempt_at, tollgate_status};
 use crate::{ConfigError, Engine, Quota};
 use std::os::raw::c_char;
@@ -35,7 +36,8 @@ fn checked_quota(per_hour: f64, burst: f64, now_ms: u64) -> Result<Quota, Config
     Quota::per_hour(per_hour, burst)
 }
 
-/// Sets the quota of one principal.
+/// Sets the quota of one principal. With a quota or a key limit of its own, a principal keeps its
+/// place until both are cleared, and does not count towards max_principals.
 ///
 /// `per_hour` is the number of new IDs per hour, above 0. `burst` goes from 0 (evenly spaced) to 1
 /// (a window's worth at once). The principal keeps its tokens, but loses those above the new
@@ -190,4 +192,24 @@ pub unsafe extern "C" fn tollgate_set_default_key_limit(
     };
     // SAFETY: NULL or live, by the caller's promise.
     unsafe { attempt_at(engine, now_ms, set) }
+}
+
+/// Returns true if the principal has a quota of its own, or is exempt. Returns false for NULL.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_has_own_quota(
+    engine: *const tollgate_engine,
+    principal: *const tollgate_principal,
+) -> bool {
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { ask(engine, principal, false, Engine::has_own_quota) }
+}
+
+/// Returns true if the principal has a key limit of its own, or is exempt. Returns false for NULL.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_has_own_key_limit(
+    engine: *const tollgate_engine,
+    principal: *const tollgate_principal,
+) -> bool {
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { ask(engine, principal, false, Engine::has_own_key_limit) }
 }

@@ -175,12 +175,13 @@ impl Outputs {
 /// Creates an engine that knows what a snapshot holds, for what is left of the window.
 ///
 /// `now_ms` is by the clock of the engine that made the snapshot. The settings may differ from that
-/// engine's. What no longer fits is left out and counted in `restored`, which may be NULL. Set the
-/// quotas and key limits of principals again: a snapshot does not hold them.
+/// engine's. What no longer fits is left out and counted in `restored`, which may be NULL. Each
+/// principal keeps its own limits.
 ///
 /// If the bytes are damaged, returns TOLLGATE_STATUS_DAMAGED, and the error text says why. In that
 /// case, create an empty engine with tollgate_engine_new. If the system has no memory for the
-/// engine, returns TOLLGATE_STATUS_FULL. Free the engine with tollgate_engine_free.
+/// engine, or the settings no room for those limits, returns TOLLGATE_STATUS_FULL.
+/// Free the engine with tollgate_engine_free.
 #[allow(clippy::too_many_arguments, reason = "C has no slices and no results: two of them take four")]
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_engine_restore(

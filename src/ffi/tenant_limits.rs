@@ -37,9 +37,10 @@ unsafe fn change(
 
 /// Gives a tenant its own key limit, in place of the default. TOLLGATE_NO_KEY_LIMIT means none.
 ///
-/// It holds from the next call until it is cleared. A lower limit ends no active key. A restore
-/// sets no limits, so set them again after it. Returns TOLLGATE_STATUS_FULL if max_tenants
-/// tenants have limits of their own already, or if the memory is full.
+/// It holds from the next call until it is cleared, also after a restore. A lower limit ends no
+/// active key. The tenant keeps its place, and does not count towards max_tenants. Returns
+/// TOLLGATE_STATUS_FULL if max_tenants tenants have limits of their own already, or if the memory
+/// is full.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_set_key_limit(
     limiter: *const tollgate_key_limiter,

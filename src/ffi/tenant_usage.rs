@@ -25,6 +25,10 @@ pub struct tollgate_tenant_usage {
     /// Calls that the key limit or the quota has refused. The count goes on after a restore, but
     /// begins again once the tenant was reset, or was dropped as idle.
     pub refusals: u64,
+    /// Whether the key limit is the tenant's own, and not the default.
+    pub has_own_key_limit: bool,
+    /// Whether the quota is the tenant's own, and not the default.
+    pub has_own_quota: bool,
 }
 
 impl From<TenantUsage> for tollgate_tenant_usage {
@@ -36,13 +40,14 @@ impl From<TenantUsage> for tollgate_tenant_usage {
             burst: usage.quota.map_or(f64::NAN, |quota| quota.burst()),
             remaining: usage.remaining,
             refusals: usage.refusals,
+            has_own_key_limit: usage.has_own_key_limit,
+            has_own_quota: usage.has_own_quota,
         }
     }
 }
 
-/// Gets one tenant. Both pointers are valid until it returns, and the tenant's bytes are UTF-8 that
-/// is not terminated. `tenant` is NULL if the limiter has kept only its hash: if it has over 64
-/// bytes, is not UTF-8, or begins with a zero byte.
+/// Gets one tenant. Both pointers are valid until it returns, and the tenant's bytes are not
+/// terminated. `tenant` is NULL if it has over 1,024 bytes, because the limiter keeps only its hash.
 ///
 /// It may call the limiter, and must return: no exception and no longjmp.
 pub type tollgate_tenant_visitor = Option<

@@ -50,7 +50,8 @@ pub(super) fn write(filter: &LayeredBloomFilter, now_ms: u64) -> io::Result<Vec<
     let max_bytes = filter.memory_bytes();
 
     let mut writer = Writer::new(SNAPSHOT_VERSION, max_bytes);
-    Head { seed: filter.seed, taken_ms, lead_ms, period_ms: window.period_ms }.write(&mut writer);
+    Head { seed: filter.seed, taken_ms, lead_ms, period_ms: window.period_ms, is_limiter: None }
+        .write(&mut writer);
     write_principal(&mut writer, taken_ms, ring.live(window).is_empty());
     writer.list(filter.exact_keys.not_in(&ring, filter.seed, window), Writer::numbers);
     writer.list(ring.counts(), |writer, (layer, counts)| {

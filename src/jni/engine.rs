@@ -14,7 +14,7 @@ use jni::EnvUnowned;
 
 /// `NativeEngine.ABI_VERSION`. Raise both whenever a signature or a packed value of src/jni
 /// changes.
-const ABI_VERSION: jint = 7;
+const ABI_VERSION: jint = 8;
 
 /// Makes a call that must not throw, and returns its decision packed into a word.
 ///

@@ -3,9 +3,9 @@
 use super::boundary::{call_lazy_env, call_with_env, to_jlong, to_time_ms, JavaException};
 use super::closable::open;
 use super::principal::ask;
-use crate::Quota;
+use crate::{Engine, Quota};
 use jni::objects::{JClass, JObject, JString};
-use jni::sys::{jdouble, jlong};
+use jni::sys::{jboolean, jdouble, jlong};
 use jni::EnvUnowned;
 
 /// `Tollgate.NO_KEY_LIMIT`.
@@ -172,5 +172,23 @@ extern "system" fn Java_io_tollgate_NativeEngine_keyLimit<'frame>(
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         Ok(ask(env, &principal, id, |principal| engine.key_limit(principal)).map_or(NO_KEY_LIMIT, to_jlong))
+    })
+}
+
+/// Returns whether the principal has its own quota, or with `is_quota` false its own key limit.
+#[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_NativeEngine_hasOwnLimit<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+    principal: JObject<'frame>,
+    id: jlong,
+    is_quota: jboolean,
+) -> jboolean {
+    let has_own = if is_quota { Engine::has_own_quota } else { Engine::has_own_key_limit };
+    call_lazy_env(&mut env, |env| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let engine = unsafe { open(handle) }?;
+        Ok(ask(env, &principal, id, |principal| has_own(&engine, principal)))
     })
 }

@@ -69,8 +69,8 @@ impl KeyLimiterBuilder {
         self
     }
 
-    /// Sets the maximum number of tenants at a time, up to a million. Default: 100,000, or one for
-    /// each 4 KiB of the memory limit if that is fewer.
+    /// Sets the maximum number of tenants at a time, up to a million. As many again may have limits
+    /// of their own. Default: 100,000, or one for each 4 KiB of the memory limit if that is fewer.
     ///
     /// The limiter allocates 64 bytes for each possible tenant at once. An idle tenant is dropped
     /// only when its quota has refilled and its keys have expired, which can take 4/3 of a window.
@@ -107,8 +107,8 @@ impl KeyLimiterBuilder {
         Ok(KeyLimiter::new(engine, self.clock.unwrap_or_else(Clock::system), Restored::default()))
     }
 
-    /// Creates a limiter with these settings, and with the keys and remaining quotas from a
-    /// [`KeyLimiter::snapshot`].
+    /// Creates a limiter with these settings, and with the keys, own limits and remaining quotas
+    /// from a [`KeyLimiter::snapshot`].
     ///
     /// The time since the snapshot counts: keys expire and quotas refill while a program is down.
     /// That time is measured by the system's date, or by the function given to
@@ -117,9 +117,8 @@ impl KeyLimiterBuilder {
     ///
     /// # Errors
     /// Returns `InvalidInput` with a [`ConfigError`] inside if a setting is invalid, and
-    /// `OutOfMemory` if the system has no memory. Returns `InvalidData` with a
-    /// [`SnapshotError`](crate::SnapshotError) inside if the bytes are no readable snapshot. A
-    /// snapshot of a `LayeredBloomFilter` gives `InvalidData`, too.
+    /// `OutOfMemory` if the system has no memory, or the settings have no room for the tenants with
+    /// their own limits. Returns `InvalidData` if the bytes are no readable snapshot of a limiter.
     pub fn restore(self, snapshot: &[u8]) -> io::Result<KeyLimiter> {
         let config = self.config().map_err(invalid_input)?;
         filter::refuse_for_limiter(snapshot)?;

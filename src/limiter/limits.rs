@@ -8,6 +8,7 @@
 use super::builder::engine_key_limit;
 use super::tenant::NameBuffer;
 use super::KeyLimiter;
+use crate::engine::OwnLimits;
 use crate::key::{Key, ToKey};
 use crate::{ConfigError, Quota};
 
@@ -26,10 +27,9 @@ pub(crate) enum Change {
 impl KeyLimiter {
     /// Gives a tenant its own key limit, in place of the default. `None` means no limit.
     ///
-    /// The limit applies from the next call until it is cleared, however long the tenant is idle.
-    /// Lowering it removes no active key. A tenant with its own key limit is accepted even if the
-    /// limiter has `max_tenants` tenants already, as long as there is memory. A snapshot does not
-    /// store these limits. So after a restore, set them again before the tenant's first call.
+    /// The limit applies from the next call until it is cleared, also after a restore. Lowering it
+    /// removes no active key. A tenant with its own limits keeps its place however long it is idle,
+    /// and does not count towards `max_tenants`.
     ///
     /// # Errors
     /// Returns an error if `max_tenants` tenants have limits of their own already, or if the memory
@@ -56,9 +56,9 @@ impl KeyLimiter {
 
     /// Gives a tenant its own quota, in place of the default. `None` means no quota.
     ///
-    /// The quota applies from the next call until it is cleared. An active tenant keeps its unused
-    /// tokens, up to the new burst, and refills at the new rate. So a change gives no fresh burst.
-    /// After a restore, set the quota again before the tenant's first call.
+    /// The quota applies from the next call until it is cleared, also after a restore. An active
+    /// tenant keeps its unused tokens, up to the new burst, and refills at the new rate. So a change
+    /// gives no fresh burst.
     ///
     /// # Errors
     /// Returns an error if `max_tenants` tenants have limits of their own already, or if the memory
@@ -91,20 +91,14 @@ impl KeyLimiter {
         let engine = &self.engine;
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, engine.config().seed());
-        // Sweep first, so that an idle tenant always gets the whole burst of a new quota.
-        engine.sweep_name(name, now_ms);
-        let full = |_| self.too_many_own_limits();
+        let set =
+            |limits| engine.set_own_limits(name, limits, now_ms).map_err(|_| self.too_many_own_limits());
         match change {
-            Change::SetKeyLimit(keys) => {
-                let set = || engine.set_key_limit(name, engine_key_limit(keys), now_ms);
-                engine.retry_with_sweep(set).map_err(full)?;
-            }
-            Change::ClearKeyLimit => engine.clear_key_limit(name, now_ms),
-            Change::SetQuota(quota) => {
-                engine.retry_with_sweep(|| engine.set_quota(name, quota, now_ms)).map_err(full)?;
-            }
-            Change::ClearQuota => engine.clear_quota(name, now_ms),
-            Change::Reset => engine.reset(name, now_ms),
+            Change::SetKeyLimit(keys) => set(OwnLimits { key_limit: engine_key_limit(keys), quota: None })?,
+            Change::ClearKeyLimit => engine.clear_key_limit(name.text, now_ms),
+            Change::SetQuota(quota) => set(OwnLimits { quota: Some(quota), key_limit: None })?,
+            Change::ClearQuota => engine.clear_quota(name.text, now_ms),
+            Change::Reset => engine.reset(name.text, now_ms),
         }
         Ok(())
     }
@@ -141,8 +135,6 @@ impl KeyLimiter {
     }
 
     pub(crate) fn set_default_quota_at(&self, quota: Option<Quota>, now_ms: u64) {
-        // Sweep first, so that an idle tenant always gets the whole burst of a new quota.
-        self.engine.sweep(now_ms);
         self.engine.set_default_quota(quota, now_ms);
     }
 

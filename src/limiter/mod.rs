@@ -23,7 +23,7 @@ pub use builder::KeyLimiterBuilder;
 pub use refused::{Reason, Refused};
 pub use usage::TenantUsage;
 
-use crate::engine::Outcome;
+use crate::engine::{Name, Outcome, OwnLimits};
 use crate::key::{Key, ToKey};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 use crate::time::source::Clock;
@@ -109,7 +109,7 @@ impl KeyLimiter {
     }
 
     /// Admits or refuses a key of the tenant `name`. If the key passes, returns whether it was new.
-    fn decide(&self, name: &str, key: u64, now_ms: u64) -> Result<bool, Refused> {
+    fn decide(&self, name: Name<'_>, key: u64, now_ms: u64) -> Result<bool, Refused> {
         let outcome = match self.engine.check(name, key, now_ms) {
             None | Some(Outcome::Refused(Refusal::Memory, _)) => self.intern_and_check(name, key, now_ms)?,
             Some(outcome) => outcome,
@@ -130,12 +130,12 @@ impl KeyLimiter {
     /// no memory, this sweeps and tries again. It is the slow path, which is taken only if a first
     /// try has found no such tenant, or no memory for the key.
     #[inline(never)]
-    fn intern_and_check(&self, name: &str, key: u64, now_ms: u64) -> Result<Outcome, Refused> {
+    fn intern_and_check(&self, name: Name<'_>, key: u64, now_ms: u64) -> Result<Outcome, Refused> {
         let engine = &self.engine;
         engine.sweep_if_nearly_full();
         let attempt = || {
             // A reset may drop the tenant before its key is decided.
-            while engine.add(name).is_some() {
+            while engine.add(name, OwnLimits::default()).is_some() {
                 match engine.check(name, key, now_ms) {
                     Some(Outcome::Refused(Refusal::Memory, _)) => return Err(Reason::Memory),
                     Some(outcome) => return Ok(outcome),
@@ -161,7 +161,7 @@ impl KeyLimiter {
     pub(crate) fn is_active_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> bool {
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
-        self.engine.is_active(name, key.number(self.engine.config().seed()), now_ms)
+        self.engine.is_active(name.text, key.number(self.engine.config().seed()), now_ms)
     }
 
     /// Removes an active key, such as a session at its logout. Returns `false` if the key was not
@@ -175,11 +175,11 @@ impl KeyLimiter {
     pub(crate) fn forget_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> bool {
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
-        self.engine.forget_by_name(name, key.number(self.engine.config().seed()), now_ms)
+        self.engine.forget_by_name(name.text, key.number(self.engine.config().seed()), now_ms)
     }
 
-    /// Returns a snapshot of all active keys and each tenant's remaining quota, as bytes for
-    /// [`KeyLimiterBuilder::restore`].
+    /// Returns a snapshot of all active keys, and each tenant's own limits and remaining quota, as
+    /// bytes for [`KeyLimiterBuilder::restore`].
     ///
     /// Calls may go on meanwhile. Keep the bytes secret, because they hold the seed of the hash.
     ///
@@ -215,7 +215,8 @@ impl KeyLimiter {
     }
 
     /// Returns the number of tenants. An idle tenant expires once its keys have expired and its
-    /// quota has refilled. It may still be counted for up to a third of a window after that.
+    /// quota has refilled, unless it has limits of its own. It may still be counted for up to a
+    /// third of a window after that.
     ///
     /// This call can be slow, because it first drops the tenants that have expired. For 100,000
     /// tenants that takes about 0.1 s, or 0.9 s if 200 threads have used the library, because each

@@ -7,12 +7,15 @@
 //! | an integer | a zero byte, and the integer in ten digits of seven bits |
 //! | any other bytes | a zero byte, and their keyed hash of 128 bits in twice as many digits |
 //!
-//! So the three kinds cannot collide, and a long name takes no more memory than a short one.
+//! So the three kinds cannot collide. A hashed tenant of up to 1,024 bytes also keeps those bytes,
+//! as its principal's label.
 
+use crate::engine::Name;
 use crate::key::Key;
 use siphasher::sip128::SipHasher13;
 
 const MAX_PLAIN_NAME_BYTES: usize = 64;
+const MAX_LABEL_BYTES: usize = 1024;
 /// The number of digits that encode a 64-bit integer. Each digit has seven bits, so that it is an
 /// ASCII character.
 const DIGITS: usize = 10;
@@ -23,21 +26,24 @@ pub(crate) struct NameBuffer([u8; 1 + 2 * DIGITS]);
 
 impl NameBuffer {
     #[inline]
-    pub(crate) fn name_of<'a>(&'a mut self, tenant: Key<'a>, seed: u64) -> &'a str {
+    pub(crate) fn name_of<'a>(&'a mut self, tenant: Key<'a>, seed: u64) -> Name<'a> {
         match tenant {
-            Key::Integer(number) => self.encode([number]),
-            Key::Text(text) if is_plain(text.as_bytes()) => text,
+            Key::Integer(number) => self.encode([number]).into(),
+            Key::Text(text) if is_plain(text.as_bytes()) => text.into(),
             Key::Text(text) => self.hash(text.as_bytes(), seed),
             Key::Bytes(bytes) => match str::from_utf8(bytes) {
-                Ok(text) if is_plain(bytes) => text,
+                Ok(text) if is_plain(bytes) => text.into(),
                 _ => self.hash(bytes, seed),
             },
         }
     }
 
-    fn hash(&mut self, bytes: &[u8], seed: u64) -> &str {
+    fn hash<'a>(&'a mut self, bytes: &'a [u8], seed: u64) -> Name<'a> {
         let hash = SipHasher13::new_with_keys(seed, u64::from_le_bytes(*b"A TENANT")).hash(bytes);
-        self.encode([hash.h1, hash.h2])
+        Name {
+            text: self.encode([hash.h1, hash.h2]),
+            label: (bytes.len() <= MAX_LABEL_BYTES).then_some(bytes),
+        }
     }
 
     #[inline]
@@ -51,10 +57,13 @@ impl NameBuffer {
     }
 }
 
-/// Decodes a principal's name back into its tenant, which is text or an integer. Returns `None` if
-/// the name is a hash, which cannot be decoded.
-pub(crate) fn tenant_of(name: &str) -> Option<Key<'_>> {
-    let Some(digits) = name.as_bytes().strip_prefix(&[0]) else { return Some(Key::Text(name)) };
+/// Decodes a principal's name back into its tenant. Bytes that are UTF-8 become text. Returns
+/// `None` if the name is a hash without a label.
+pub(crate) fn tenant_of(name: Name<'_>) -> Option<Key<'_>> {
+    if let Some(bytes) = name.label {
+        return Some(str::from_utf8(bytes).map_or(Key::Bytes(bytes), Key::Text));
+    }
+    let Some(digits) = name.text.as_bytes().strip_prefix(&[0]) else { return Some(Key::Text(name.text)) };
     let number = digits.iter().rev().fold(0, |number, &digit| number << 7 | u64::from(digit));
     (digits.len() == DIGITS).then_some(Key::Integer(number))
 }

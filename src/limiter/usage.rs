@@ -24,6 +24,10 @@ pub struct TenantUsage {
     /// The number of calls that the key limit or the quota has refused. The count survives a
     /// restore. It restarts at 0 when the tenant is reset, or is dropped for being idle.
     pub refusals: u64,
+    /// Whether `key_limit` is the tenant's own, and not the default.
+    pub has_own_key_limit: bool,
+    /// Whether `quota` is the tenant's own, and not the default.
+    pub has_own_quota: bool,
 }
 
 impl TenantUsage {
@@ -36,6 +40,8 @@ impl TenantUsage {
             quota: usage.quota,
             remaining: under_key_limit.min(usage.tokens.unwrap_or(u64::MAX)),
             refusals: usage.throttled,
+            has_own_key_limit: usage.own.key_limit.is_some(),
+            has_own_quota: usage.own.quota.is_some(),
         }
     }
 }
@@ -53,16 +59,18 @@ impl KeyLimiter {
 
     pub(crate) fn usage_at(&self, tenant: Key<'_>, now_ms: u64) -> TenantUsage {
         let mut buffer = NameBuffer::default();
-        TenantUsage::of(&self.engine.usage_of(buffer.name_of(tenant, self.engine.config().seed()), now_ms))
+        TenantUsage::of(
+            &self.engine.usage_of(buffer.name_of(tenant, self.engine.config().seed()).text, now_ms),
+        )
     }
 
     /// Calls `visit` with each tenant and its [`usage`](Self::usage), in no particular order. Other
     /// calls go on meanwhile, so a tenant that is just being added or dropped may be skipped or
     /// visited twice.
     ///
-    /// `visit` gets the tenant as an integer or as text. It gets `None` if the limiter has kept
-    /// only the tenant's hash, because the tenant has over 64 bytes, is not UTF-8, or begins with a
-    /// zero byte.
+    /// `visit` gets the tenant as an integer, as text, or as bytes if those are not UTF-8. It gets
+    /// `None` for a tenant of over 1,024 bytes, of which the limiter keeps only a hash. Each tenant
+    /// with limits of its own is listed, also if it is idle.
     ///
     /// This call can be slow, because it first drops expired tenants, as [`tenants`](Self::tenants)
     /// does.

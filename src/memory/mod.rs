@@ -185,16 +185,6 @@ impl NameMemory {
     pub(crate) fn bytes(&self) -> u64 {
         self.in_total.bytes()
     }
-
-    /// Moves `bytes` of this reservation into a new one, and returns the new one. Returns `None` if
-    /// this reservation has fewer bytes. The bytes stay reserved throughout, so no other thread can
-    /// take them.
-    pub(crate) fn split_off(&self, bytes: u64) -> Option<Self> {
-        self.in_total.bytes.fetch_update(Relaxed, Relaxed, |held| held.checked_sub(bytes)).ok()?;
-        let in_total =
-            Reservation { budget: Arc::clone(&self.in_total.budget), bytes: AtomicU64::new(bytes) };
-        Some(Self { names_part: self.names_part.clone(), in_total })
-    }
 }
 
 /// Whether the system would give so many bytes now. An `Arc` can't be allocated in a way that may

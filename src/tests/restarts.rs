@@ -3,19 +3,11 @@
 //! `TOLLGATE_PLAYS` sets how many plays are drawn.
 
 use super::{limiter::builder, random::Random, TestClock, LONGEST_MS, WINDOW_MS};
-use crate::{KeyLimiter, KeyLimiterBuilder, Quota, Reason, Refused};
+use crate::{Config, Engine, KeyLimiter, KeyLimiterBuilder, Quota, Reason, Refused, SnapshotError};
+use std::io::ErrorKind;
 use std::time::Duration;
 
-const TENANTS: usize = 3;
-
-/// What the host knows about a tenant. `None` stands for the builder's limit.
-#[derive(Clone, Copy, Default)]
-struct Tenant {
-    quota: Option<Option<Quota>>,
-    key_limit: Option<Option<u64>>,
-    /// The host has not set these limits since the last restart.
-    is_unset: bool,
-}
+const TENANTS: u64 = 3;
 
 struct Play {
     seed: u64,
@@ -24,7 +16,6 @@ struct Play {
     settings: KeyLimiterBuilder,
     twin: KeyLimiter,
     restarting: KeyLimiter,
-    tenants: [Tenant; TENANTS],
     next_key: u64,
 }
 
@@ -52,7 +43,7 @@ impl Play {
             _ => roomy.quota(any_quota(&mut random)),
         };
         let [twin, restarting] = [(); 2].map(|()| settings.clone().build().unwrap());
-        Self { seed, random, clock, settings, twin, restarting, tenants: Default::default(), next_key: 0 }
+        Self { seed, random, clock, settings, twin, restarting, next_key: 0 }
     }
 
     fn in_both<T: PartialEq + std::fmt::Debug>(&self, call: impl Fn(&KeyLimiter) -> T) -> T {
@@ -70,28 +61,11 @@ impl Play {
         let snapshot = self.restarting.snapshot().unwrap();
         self.pass_time();
         self.restarting = self.settings.clone().restore(&snapshot).unwrap();
-        self.tenants.iter_mut().for_each(|tenant| tenant.is_unset = true);
-    }
-
-    /// As the manual asks, the host sets a tenant's limits before its first call, and no earlier.
-    fn any_tenant(&mut self) -> usize {
-        let number = self.random.below(TENANTS as u64) as usize;
-        let tenant = &mut self.tenants[number];
-        if std::mem::take(&mut tenant.is_unset) {
-            if let Some(keys) = tenant.key_limit {
-                self.restarting.set_key_limit(number, keys).unwrap();
-            }
-            if let Some(quota) = tenant.quota {
-                self.restarting.set_quota(number, quota).unwrap();
-            }
-        }
-        number
     }
 
     fn change_quota(&mut self, tenant: usize) {
         let drawn = Some(Some(any_quota(&mut self.random)));
         let quota = one_of(&mut self.random, &[None, Some(None), drawn, drawn, drawn]);
-        self.tenants[tenant].quota = quota;
         self.in_both(|limiter| match quota {
             Some(quota) => limiter.set_quota(tenant, quota).unwrap(),
             None => limiter.clear_quota(tenant),
@@ -101,7 +75,6 @@ impl Play {
     fn change_key_limit(&mut self, tenant: usize) {
         let drawn = Some(Some(any_key_limit(&mut self.random)));
         let key_limit = one_of(&mut self.random, &[None, Some(None), drawn]);
-        self.tenants[tenant].key_limit = key_limit;
         self.in_both(|limiter| match key_limit {
             Some(keys) => limiter.set_key_limit(tenant, keys).unwrap(),
             None => limiter.clear_key_limit(tenant),
@@ -130,7 +103,7 @@ impl Play {
         assert!(self.check_new_key(tenant).is_err(), "seed {}: {refused}", self.seed);
         self.clock.pass(1);
         let answer = self.check_new_key(tenant);
-        if self.tenants[tenant].key_limit == Some(Some(0)) {
+        if self.twin.usage(tenant).key_limit == Some(0) {
             let wait = answer.map_err(|refused| (refused.reason(), refused.retry_after()));
             assert_eq!(
                 wait,
@@ -161,7 +134,10 @@ impl Play {
             3..=6 => return self.pass_time(),
             _ => {}
         }
-        let tenant = self.any_tenant();
+        let tenant = self.random.below(TENANTS) as usize;
+        self.in_both(|limiter| {
+            (limiter.usage(tenant).has_own_quota, limiter.usage(tenant).has_own_key_limit)
+        });
         match step {
             7 | 8 => self.change_quota(tenant),
             9 => self.change_key_limit(tenant),
@@ -215,43 +191,48 @@ fn a_tenant_keeps_its_unused_memory_although_a_flood_goes_on() {
 }
 
 #[test]
-fn restarts_within_a_window_keep_the_room_for_own_limits() {
+fn own_limits_last_through_restarts_pauses_and_floods() {
     let clock = TestClock::default();
     let settings = builder(&clock).key_limit(1_000_000).max_memory_bytes(1 << 20);
-    let set_own_limits = |limiter: &KeyLimiter| {
-        (0..200).filter(|&tenant| limiter.set_key_limit(tenant, Some(1)).is_ok()).count()
-    };
-    let mut keys = 0..;
-    let mut flood = |limiter: &KeyLimiter| {
-        assert!(keys.any(|key: u64| limiter.check("flood", key).is_err()));
-    };
     let mut limiter = settings.clone().build().unwrap();
-    assert_eq!(set_own_limits(&limiter), 200);
-    for uptime_ms in [1, 60_000, WINDOW_MS / 2, WINDOW_MS - 1, 60_000] {
+    (0..200).for_each(|tenant| limiter.set_key_limit(tenant, Some(tenant % 3)).unwrap());
+    let mut keys = 0_u64..;
+    for uptime_ms in [1, WINDOW_MS / 2, 100 * WINDOW_MS, 60_000] {
         limiter = settings.clone().restore(&limiter.snapshot().unwrap()).unwrap();
         clock.pass(uptime_ms);
-        flood(&limiter);
+        assert!(keys.any(|key| limiter.check("flood", key).is_err()));
     }
-    assert_eq!(set_own_limits(&limiter), 200);
+    for tenant in 0..200 {
+        assert_eq!((0..5).filter(|key| limiter.check(tenant, key).is_ok()).count() as u64, tenant % 3);
+    }
 }
 
 #[test]
-fn the_room_for_dropped_limits_never_grows_and_ends_after_a_window_without_a_restart() {
-    let clock = TestClock::default();
-    let settings = builder(&clock).key_limit(10);
-    let restart = |limiter: &KeyLimiter| settings.clone().restore(&limiter.snapshot().unwrap()).unwrap();
-    let mut limiter = settings.clone().build().unwrap();
-    let empty_bytes = limiter.memory_bytes();
-    (0..200).for_each(|tenant| limiter.set_key_limit(tenant, Some(1)).unwrap());
-    let bytes = limiter.memory_bytes();
-    for _ in 0..10 {
-        limiter = restart(&limiter);
-        (0..100).for_each(|tenant| limiter.set_key_limit(tenant, Some(1)).unwrap());
-        clock.pass(WINDOW_MS / 2);
-        assert_eq!(limiter.memory_bytes(), bytes);
+fn a_restore_without_room_for_the_own_limits_fails_and_one_with_room_puts_them_first() {
+    let settings = builder(&TestClock::default()).key_limit(10);
+    let limiter = settings.clone().build().unwrap();
+    (0..100).for_each(|tenant| limiter.check(tenant, 0).unwrap());
+    (100..105).for_each(|tenant| limiter.set_key_limit(tenant, Some(0)).unwrap());
+    let snapshot = limiter.snapshot().unwrap();
+    let error = settings.clone().max_tenants(4).restore(&snapshot).unwrap_err();
+    assert_eq!(error.kind(), ErrorKind::OutOfMemory, "{error}");
+    let smaller = settings.max_tenants(5).restore(&snapshot).unwrap();
+    assert!((100..105).all(|tenant| smaller.usage(tenant).key_limit == Some(0)));
+    assert_eq!(smaller.restored().principals_left_out, 95);
+}
+
+#[test]
+fn an_engine_and_a_limiter_refuse_each_others_snapshots() {
+    let settings = builder(&TestClock::default()).key_limit(10);
+    let config = Config::builder().default_key_limit(Some(10)).build().unwrap();
+    let of_limiter = settings.clone().build().unwrap().snapshot().unwrap();
+    let engine = Engine::new(config.clone());
+    _ = engine.track(&engine.intern("acme", 0), 7, 0);
+    assert_eq!(Engine::restore(config, &of_limiter, 0).err(), Some(SnapshotError::OtherType));
+    // An older snapshot does not say its type, but no limiter's has only layers.
+    let old = std::fs::read("tests/compat/snapshot-7/cb48d99a-bucket@1796004200000.tollgate").unwrap();
+    for snapshot in [engine.snapshot(0), old] {
+        let error = settings.clone().restore(&snapshot).unwrap_err();
+        assert_eq!(error.to_string(), SnapshotError::OtherType.to_string());
     }
-    // No call has cleaned up before this save.
-    limiter = restart(&limiter);
-    clock.pass(LONGEST_MS);
-    assert_eq!(restart(&limiter).memory_bytes(), empty_bytes);
 }

@@ -68,7 +68,7 @@ fn an_own_limit_holds_for_one_tenant_until_it_is_cleared() {
     let limiter = builder(&clock).key_limit(1).build().unwrap();
     limiter.set_key_limit("acme", None).unwrap();
     assert_eq!([limiter.remaining("acme"), limiter.remaining("globex")], [u64::MAX, 1]);
-    assert_eq!(limiter.tenants(), 0);
+    assert_eq!(limiter.tenants(), 1);
     assert!((0..200).all(|key| limiter.check("acme", key).is_ok()));
     assert!(limiter.forget("acme", 199), "keys stay exact without a limit");
 
@@ -77,19 +77,19 @@ fn an_own_limit_holds_for_one_tenant_until_it_is_cleared() {
     assert_eq!(reason(&limiter, "acme", 199), Some(Reason::KeyLimit));
     clock.pass(3 * WINDOW_MS);
     (0..100).for_each(|_| limiter.check("globex", 1).unwrap());
-    assert_eq!((limiter.tenants(), limiter.remaining("acme")), (1, 3));
+    assert_eq!((limiter.tenants(), limiter.remaining("acme")), (2, 3));
     limiter.clear_key_limit("acme");
-    assert_eq!(limiter.remaining("acme"), 1);
+    assert_eq!((limiter.tenants(), limiter.remaining("acme")), (1, 1));
 }
 
 #[test]
-fn a_quota_that_is_set_again_after_a_restore_goes_on_with_what_was_left() {
+fn an_own_quota_goes_on_after_a_restore_also_if_it_is_set_again() {
     let settings = builder(&TestClock::default()).quota(per_hour(2.0));
     let limiter = settings.clone().build().unwrap();
     limiter.set_quota(b"\xff", Some(per_hour(10.0))).unwrap();
     (0..3).for_each(|key| limiter.check(b"\xff", key).unwrap());
     let limiter = settings.restore(&limiter.snapshot().unwrap()).unwrap();
-    assert_eq!(limiter.remaining(b"\xff"), 2);
+    assert_eq!(limiter.remaining(b"\xff"), 7);
     limiter.set_quota(b"\xff", Some(per_hour(10.0))).unwrap();
     assert_eq!(limiter.remaining(b"\xff"), 7);
 }
@@ -109,7 +109,7 @@ fn changes_from_many_threads_hand_out_no_fresh_burst() {
 }
 
 #[test]
-fn own_limits_are_bounded_and_a_key_limit_gets_a_place_in_a_full_limiter() {
+fn own_limits_are_bounded_and_each_gets_a_place_in_a_full_limiter() {
     let limiter = builder(&TestClock::default()).max_tenants(1).key_limit(1).build().unwrap();
     limiter.check(1, 1).unwrap();
     limiter.set_key_limit(2, Some(2)).unwrap();
@@ -117,7 +117,9 @@ fn own_limits_are_bounded_and_a_key_limit_gets_a_place_in_a_full_limiter() {
     let error = limiter.set_quota(3, None).unwrap_err().to_string();
     assert!(error.contains("at most max_tenants = 1,"), "{error}");
     limiter.clear_key_limit(2);
+    limiter.reset(2);
     limiter.set_quota(3, None).unwrap();
+    assert_eq!(reason(&limiter, 3, 1), None);
 }
 
 #[test]

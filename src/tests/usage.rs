@@ -12,14 +12,17 @@ fn listed(limiter: &KeyLimiter) -> Vec<(String, TenantUsage)> {
 fn a_tenant_is_listed_as_it_came_unless_only_its_hash_is_kept() {
     let mut random = Random::new(1);
     let numbers = (0..100).map(|_| random.next() >> random.below(64)).chain([0, u64::MAX]).map(Key::Integer);
-    let [longest, too_long] = [64, 65].map(|bytes| "x".repeat(bytes));
-    let kept =
-        numbers.chain(["", "7", "zoë\n\0", &longest].map(Key::Text)).map(|tenant| (tenant, Some(tenant)));
-    let hashed =
-        [Key::Text(&too_long), Key::Text("\0abcdefghij"), Key::Bytes(b"\xff")].map(|tenant| (tenant, None));
+    let [longest, too_long] = [1024, 1025].map(|bytes| "x".repeat(bytes));
+    let kept = numbers
+        .chain(["", "7", "zoë\n\0", &longest, "\0abcdefghij"].map(Key::Text))
+        .chain([Key::Bytes(b"\xff")])
+        .map(|tenant| (tenant, Some(tenant)));
+    let hashed = [(Key::Text(&too_long), None)];
     for (tenant, shown) in kept.chain(hashed) {
-        let limiter = builder(&TestClock::default()).key_limit(3).max_tenants(1).build().unwrap();
-        limiter.check(tenant, 1).unwrap();
+        let settings = builder(&TestClock::default()).key_limit(3).max_tenants(1);
+        let saved = settings.clone().build().unwrap();
+        saved.check(tenant, 1).unwrap();
+        let limiter = settings.restore(&saved.snapshot().unwrap()).unwrap();
         assert_eq!(listed(&limiter), [(format!("{shown:?}"), limiter.usage(tenant))]);
         assert_eq!(limiter.usage(tenant).active_keys, 1);
     }
@@ -40,11 +43,20 @@ fn usage_has_the_limits_in_force_and_each_refusal_once() {
         quota: Some(quota),
         remaining: 0,
         refusals: 500,
+        has_own_key_limit: true,
+        has_own_quota: false,
     };
     assert_eq!((limiter.usage("acme"), refused.iter().sum()), (expected, 500));
     let restored = settings.restore(&limiter.snapshot().unwrap()).unwrap();
-    assert_eq!(restored.usage("acme"), TenantUsage { key_limit: None, remaining: 200, ..expected });
-    let unknown = TenantUsage { active_keys: 0, key_limit: None, remaining: 500, refusals: 0, ..expected };
+    assert_eq!(restored.usage("acme"), expected);
+    let unknown = TenantUsage {
+        active_keys: 0,
+        key_limit: None,
+        remaining: 500,
+        refusals: 0,
+        has_own_key_limit: false,
+        ..expected
+    };
     assert_eq!((limiter.usage("globex"), limiter.tenants()), (unknown, 1));
 }
 

@@ -6,7 +6,7 @@
 
 use super::restarts::one_of;
 use super::{random::Random, TestClock, LONGEST_MS, WINDOW_MS};
-use crate::{KeyLimiter, KeyLimiterBuilder, Quota, Reason, Refused};
+use crate::{Key, KeyLimiter, KeyLimiterBuilder, Quota, Reason, Refused};
 use std::collections::HashMap;
 use std::ops::Range;
 
@@ -27,8 +27,6 @@ struct Customer {
     is_steady: bool,
     called_ms: Option<u64>,
     passed_ms: HashMap<u64, u64>,
-    /// Its quota was not set again after a restart. That balance waits for a call after this time.
-    balance_waits_until_ms: Option<u64>,
 }
 
 struct Service {
@@ -228,7 +226,7 @@ impl Service {
 
     fn change_own_limits(&mut self, tenant: usize) {
         let customer = &mut self.customers[tenant];
-        if self.flooded_ms.is_some() || customer.called_ms < customer.balance_waits_until_ms {
+        if self.flooded_ms.is_some() {
             return;
         }
         customer.quota = any_quota(&mut self.random).filter(|_| self.random.below(2) == 0);
@@ -266,53 +264,44 @@ impl Service {
         self.expect(has_all_keys && self.limiter.restored().principals_left_out == 0, "a restore is whole");
     }
 
-    fn restart(&mut self, tenant: usize) {
+    fn restart(&mut self) {
         self.save_and_restore();
-        match self.random.below(3) {
-            // The host stops again before it has set any limit.
-            0 => self.save_and_restore(),
-            // This deployment no longer has a quota for the tenant.
-            1 if self.customers[tenant].quota.take().is_some() => {
-                self.twin.clear_quota(tenant);
-                self.quota_changed_ms = self.now_ms();
-                self.customers[tenant].balance_waits_until_ms = Some(self.now_ms() + LONGEST_MS);
-            }
-            _ => {}
-        }
-        self.expect(exempt_flooder(&self.limiter), "a limit fits again");
         if self.is_small && self.flooded_ms.is_some() {
             self.flood(|limiter, key| limiter.insert(FLOODER, key));
         }
-        (0..CUSTOMERS).for_each(|tenant| self.set_own_limits(&self.limiter, tenant));
-        let all_fit = (0..self.silent_tenants).all(|number| self.limit_silent_tenant(number));
-        self.expect(all_fit, "each limit fits again");
+        let has_limit = |number| self.limiter.usage(format!("silent {number}")).key_limit == Some(50);
+        self.expect((0..self.silent_tenants).all(has_limit), "each own limit is restored");
     }
 
-    /// The next deployment sets no limit of a silent tenant. The twin has never had those limits.
-    fn deploy_fewer_limits(&mut self, tenant: usize) {
+    /// The host finds the silent tenants in the limiter's list.
+    fn clear_silent_tenants(&mut self) {
+        self.limiter.for_each_tenant(|tenant, usage| match tenant {
+            Some(Key::Text(name)) if usage.has_own_key_limit && name != FLOODER => {
+                self.limiter.clear_key_limit(name)
+            }
+            _ => {}
+        });
+        self.silent_tenants = 0;
+    }
+
+    /// The next deployment clears the limits of the silent tenants. The twin has never had those.
+    fn deploy_fewer_limits(&mut self) {
         self.expect(
             (0..200).all(|number| self.limit_silent_tenant(number)),
             "the silent tenants' limits fit",
         );
-        self.silent_tenants = 0;
-        self.restart(tenant);
-        // Each of these restarts renews the memory that is reserved for limits.
-        let quick_restarts = one_of(&mut self.random, &[0, 6]);
-        for period in 0..quick_restarts + 6 {
-            self.idle(PERIOD_MS);
-            self.call(tenant, 0);
-            if period < quick_restarts {
-                self.restart(tenant);
-            }
-        }
-        // The 200 limits take over 50,000 bytes.
+        self.silent_tenants = 200;
+        self.restart();
+        self.clear_silent_tenants();
+        // The 200 tenants take over 100,000 bytes.
         let [bytes, bytes_of_twin] = self.both().map(KeyLimiter::memory_bytes);
-        self.expect(bytes < bytes_of_twin + 25_000, "limits that nobody sets take no memory");
+        self.expect(bytes < bytes_of_twin + 25_000, "cleared limits take no memory");
     }
 
     /// A crowd expires during a pause, and a trial deployment has no room for it. The service goes
     /// on with the old one.
     fn deploy_fewer_places(&mut self) {
+        self.clear_silent_tenants();
         let mut newcomers = 100..120;
         let all_pass = |service: &Self, mut tenants: Range<u64>| {
             tenants.all(|tenant| service.both().iter().all(|limiter| limiter.check(tenant, 0).is_ok()))
@@ -334,8 +323,12 @@ impl Service {
     /// Reads only one metric, so that none relies on the sweep of another.
     fn watch(&mut self) {
         let metric = self.random.below(3);
-        let most = self.customers.iter().filter(|customer| self.may_stay(customer.called_ms)).count() as u64;
-        for limiter in self.both() {
+        let stays = |customer: &&Customer| {
+            customer.quota.is_some() || customer.key_limit.is_some() || self.may_stay(customer.called_ms)
+        };
+        // The flooder has limits of its own, too.
+        let in_both = self.customers.iter().filter(stays).count() as u64 + 1;
+        for (limiter, most) in [(&self.limiter, in_both + self.silent_tenants), (&self.twin, in_both)] {
             let is_low = match metric {
                 0 => limiter.memory_bytes() <= self.empty_bytes * 2 + USUAL_BYTES,
                 1 => limiter.tenants() <= most,
@@ -355,7 +348,7 @@ impl Service {
             0 if self.flooded_ms.is_none() && self.random.below(2) == 0 => self.flood_beside_crowd(),
             0 => self.flood(|limiter, tenant| limiter.insert(tenant, 0)),
             1 if self.is_small => self.fill_memory(),
-            2..=5 => self.restart(tenant),
+            2..=5 => self.restart(),
             6..=9 => self.change_own_limits(tenant),
             10 | 11 => {
                 self.change_defaults_of_twin();
@@ -365,7 +358,7 @@ impl Service {
             13..=15 => self.customers[tenant].is_steady ^= true,
             16..=19 => self.watch(),
             20..=24 => self.idle(LONGEST_MS + PERIOD_MS + 1),
-            25 if self.flooded_ms.is_none() => self.deploy_fewer_limits(tenant),
+            25 if self.flooded_ms.is_none() => self.deploy_fewer_limits(),
             26 if self.flooded_ms.is_none() => self.deploy_fewer_places(),
             _ => self.bring_keys(tenant),
         }

@@ -422,7 +422,13 @@ impl Run {
                 let _ = self.engine.touch(&id, u64::MAX, self.given_ms);
             }
             Op::SetQuota { principal, quota } => {
-                self.enter(principal);
+                let id = self.enter(principal);
+                // The model cannot tell when in its last period a key expires, so it asks.
+                let has_no_keys = self.engine.stats(&id, self.given_ms).live_pids == 0;
+                if self.models[principal].meter.is_full() && (has_no_keys || self.quotas[principal].is_none())
+                {
+                    self.models[principal].meter = meter(self.limiter, None, self.window_ms, self.now);
+                }
                 self.engine.set_quota(NAMES[principal], quota.map(ModelQuota::real), self.given_ms).unwrap();
                 self.models[principal].meter.set_quota(quota, self.now);
                 self.quotas[principal] = quota;

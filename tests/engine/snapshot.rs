@@ -178,58 +178,20 @@ fn a_quota_set_after_a_restore_hands_out_no_second_burst() {
     }
 }
 
-/// The default quota holds until the host has set a name's own quota. That must not cost the name
-/// its burst.
 #[test]
-fn calls_before_the_quota_is_set_again_cost_one_token_each() {
-    let quota = |rate| Some(Quota::per_hour(rate, 1.0).unwrap());
-    let before = engine(limited(10.0));
-    before.set_quota("alice", quota(1000.0), 0).unwrap();
-    admit(&before, &before.intern("alice", 0), 0..100, 0);
-    let (after, _) = restore(limited(10.0), &before.snapshot(0), 0);
-    let alice = &after.intern("alice", 0);
-    admit(&after, alice, 100..105, 0);
-    after.set_default_quota(quota(20.0), 0);
-    admit(&after, alice, 105..107, 0);
-    after.set_quota("alice", quota(1000.0), 0).unwrap();
-    let tokens = after.stats(alice, 0).tokens;
-    assert!((tokens - 893.0).abs() < 1e-3, "{tokens} tokens");
-    // Later changes of the quota keep and cut tokens as usual.
-    after.set_quota("alice", quota(50.0), 0).unwrap();
-    after.set_quota("alice", quota(1000.0), 0).unwrap();
-    assert!((after.stats(alice, 0).tokens - 50.0).abs() < 1e-3);
-}
-
-/// The window or limiter of the default quota may have counted less than the snapshot.
-#[test]
-fn a_smaller_default_between_restore_and_quota_forgets_nothing() {
-    let quota = |burst| Some(Quota::per_hour(100.0, burst).unwrap());
+fn an_own_quota_holds_from_the_first_call_after_any_number_of_restarts() {
     for limiter in [Limiter::TokenBucket, Limiter::Windowed] {
-        let before = engine(builder().limiter(limiter).default_quota(quota(1.0)));
-        admit(&before, &before.intern("alice", 0), 0..100, 0);
-        let config = builder().limiter(Limiter::Windowed).default_quota(quota(0.0));
-        let (after, _) = restore(config, &before.snapshot(0), 0);
-        // Without a burst, one id at a time is admitted.
-        admit(&after, &after.intern("alice", HOUR / 2), 100..101, HOUR / 2);
-        after.set_quota("alice", quota(1.0), HOUR / 2).unwrap();
-        let tokens = after.stats(&after.intern("alice", HOUR / 2), HOUR / 2).tokens;
-        assert_eq!(tokens, 0.0, "{limiter:?}");
-    }
-}
-
-/// The host restarts again before it has set its quotas.
-#[test]
-fn two_restarts_in_a_row_hand_out_nothing() {
-    let quota = Some(Quota::per_hour(10.0, 1.0).unwrap());
-    for limiter in [Limiter::TokenBucket, Limiter::Windowed] {
-        let first = engine(builder().limiter(limiter));
-        first.set_quota("alice", quota, 0).unwrap();
-        admit(&first, &first.intern("alice", 0), 0..10, 0);
-        let (second, _) = restore(builder().limiter(limiter), &first.snapshot(0), 0);
-        let (third, _) = restore(builder().limiter(limiter), &second.snapshot(0), 0);
-        third.set_quota("alice", quota, 0).unwrap();
-        let tokens = third.stats(&third.intern("alice", 0), 0).tokens;
-        assert!(tokens < 1e-6, "{limiter:?}: {tokens} tokens");
+        let config = || limited(10.0).limiter(limiter);
+        let mut engine = engine(config());
+        engine.set_quota("alice", Quota::per_hour(1000.0, 1.0).ok(), 0).unwrap();
+        engine.set_quota("exempt", None, 0).unwrap();
+        for first in [0, 100, 200] {
+            engine = restore(config(), &engine.snapshot(0), 0).0;
+            admit(&engine, &engine.intern("alice", 0), first..first + 100, 0);
+        }
+        let [alice, exempt] = ["alice", "exempt"].map(|name| engine.intern(name, 0));
+        assert!((engine.stats(&alice, 0).tokens - 700.0).abs() < 1e-3, "{limiter:?}");
+        assert!(engine.has_own_quota(&exempt) && engine.stats(&exempt, 0).tokens.is_nan());
     }
 }
 
@@ -516,18 +478,6 @@ fn a_snapshot_of_version_2_survives_a_second_restart() {
 }
 
 #[test]
-fn a_window_counts_what_passed_before_and_after_a_restore() {
-    let before = engine(limited(100.0).limiter(Limiter::Windowed));
-    admit(&before, &before.intern("alice", 0), 0..50, 0);
-    let short = builder().limiter(Limiter::Windowed).default_quota(Quota::per_hour(100.0, 0.1).ok());
-    let (after, _) = restore(short, &before.snapshot(0), PERIOD);
-    let alice = &after.intern("alice", PERIOD);
-    admit(&after, alice, 50..60, PERIOD);
-    after.set_quota("alice", Quota::per_hour(100.0, 1.0).ok(), PERIOD).unwrap();
-    assert_eq!(after.stats(alice, PERIOD).tokens, 40.0);
-}
-
-#[test]
 fn a_sweep_between_a_restore_and_the_quota_hands_out_no_token() {
     let before = engine(limited(0.1));
     admit(&before, &before.intern("alice", 0), 0..1, 0);
@@ -556,13 +506,14 @@ fn a_limiter_of_version_5_keeps_its_balances_through_a_second_restart() {
     let by_default = at(2).quota(one_a_second).restore(&old).unwrap();
     let by_its_own = at(2).restore(&old).unwrap();
     by_its_own.set_quota("spent", Some(one_a_second)).unwrap();
-    for limiter in [by_default, by_its_own] {
-        assert_eq!(limiter.remaining("spent"), 7);
+    // Without a default, nothing tells the rate of the two seconds since the save.
+    for (limiter, tokens) in [(by_default, 7), (by_its_own, 5)] {
+        assert_eq!(limiter.remaining("spent"), tokens);
         // The new file has the quota, so a faster default does not refill the balance.
         let again =
             at(12).quota(Quota::per_hour(1e6, 1.0).unwrap()).restore(&limiter.snapshot().unwrap()).unwrap();
         again.set_quota("spent", Some(one_a_second)).unwrap();
-        assert_eq!((again.remaining("spent"), again.remaining("full")), (17, 0));
+        assert_eq!((again.remaining("spent"), again.remaining("full")), (tokens + 10, 0));
     }
 }
 
@@ -572,7 +523,7 @@ fn a_full_limiter_of_version_6_stays_whole_through_further_restarts() {
     let now = std::time::Duration::from_secs(1_796_004_202);
     let builder = tollgate::KeyLimiter::builder().key_limit(1_000_000).max_memory_bytes(1 << 20);
     let mut bytes = fs::read("tests/compat/snapshot-6/59997da5-limiter.tollgate").unwrap();
-    for version in [6, 7, 7] {
+    for version in [6, 8, 8] {
         assert_eq!(bytes[8], version);
         let limiter = builder.clone().clock(move || now).restore(&bytes).unwrap();
         bytes = limiter.snapshot().unwrap();

@@ -1,7 +1,7 @@
 //! The limiters' files. Each has a window of an hour.
 
 use crate::{sample, Clock, SAVED_S};
-use tollgate::{KeyLimiter, KeyLimiterBuilder, Quota, Reason};
+use tollgate::{Key, KeyLimiter, KeyLimiterBuilder, Quota, Reason};
 
 const WINDOW_S: u64 = 3600;
 const PERIOD_S: u64 = 1200;
@@ -74,7 +74,6 @@ fn version_6_with_a_full_memory() {
     let flood = limiter.usage("flood").active_keys;
     assert!(limiter.forget("flood size", flood));
     assert!((0..flood).all(|key| limiter.insert("flood", key) == Ok(false)));
-    limiter.set_quota("own quota", Some(quota(3600.0))).unwrap();
     assert_eq!((limiter.remaining("own quota"), limiter.usage("own quota").refusals), (2, 3));
 }
 
@@ -117,17 +116,36 @@ fn version_6_with_small_tenants_and_a_later_default_quota() {
 /// The tenant `own quota` has taken 40 of its own 100 tokens, and after a restart three of the
 /// default 10. The tenants 0 to 199 have their own key limits, and no keys.
 #[test]
-fn version_7_with_both_balances_and_the_memory_of_own_limits() {
+fn version_7_with_two_balances_of_one_tenant() {
     for name in ["snapshot-7/18d049ff-limiter.tollgate", "snapshot-7/cb48d99a-limiter.tollgate"] {
         let builder = KeyLimiter::builder().key_limit(1000).quota(quota(10.0)).max_memory_bytes(MIB);
         let limiter = restore(name, builder, &Clock::new());
         assert!((0..43).all(|key| limiter.is_active("own quota", key)));
-        assert_eq!(limiter.remaining("own quota"), 7);
-        limiter.set_quota("own quota", Some(quota(100.0))).unwrap();
         assert_eq!(limiter.remaining("own quota"), 57);
-
-        let bytes = limiter.memory_bytes();
+        assert_eq!(limiter.usage("own quota").quota, Some(quota(100.0)));
         assert!((0..200).all(|tenant| limiter.set_key_limit(tenant, Some(5)).is_ok()));
-        assert!(limiter.memory_bytes() <= bytes);
     }
+}
+
+/// `own quota` has taken 40 of its own 100 tokens. `exempt` has no limits and 2,000 keys. A tenant
+/// of 1,024 bytes has one key, and one that is not UTF-8 has a key limit of 0.
+#[test]
+fn version_8_with_own_limits_and_long_names() {
+    let builder = KeyLimiter::builder().key_limit(1000).quota(quota(10.0));
+    let limiter = restore("snapshot-8/own-limits-limiter.tollgate", builder, &Clock::new());
+    let mut listed = Vec::new();
+    limiter.for_each_tenant(|tenant, usage| {
+        let own = [usage.has_own_key_limit, usage.has_own_quota];
+        listed.push((format!("{:?}", tenant.unwrap()), usage.active_keys, usage.remaining, own));
+    });
+    listed.sort();
+    let expected = [
+        (Key::Bytes(b"\xff"), 0, 0, [true, false]),
+        (Key::Text("exempt"), 2000, u64::MAX, [true, true]),
+        (Key::Text("own quota"), 40, 60, [false, true]),
+        (Key::Text(&"x".repeat(1024)), 1, 9, [false, false]),
+    ]
+    .map(|(tenant, keys, remaining, own)| (format!("{tenant:?}"), keys, remaining, own));
+    assert_eq!(listed, expected);
+    assert!((0..2000).all(|key| limiter.is_active("exempt", key)));
 }

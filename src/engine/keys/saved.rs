@@ -105,6 +105,10 @@ impl<'a> SavedKeys<'a> {
         slices / SLICES_PER_PERIOD + (parts - slices)
     }
 
+    pub(crate) fn has_layers(&self) -> bool {
+        !self.layers.is_empty()
+    }
+
     pub(crate) fn is_expired(&self, part: usize) -> bool {
         part >= self.live_parts
     }

@@ -1,10 +1,9 @@
 //! Finds memory for new principals and for their layers, by evicting layers if necessary. These are
 //! the only places where a call waits.
 //!
-//! *Name memory* holds the principals themselves, the limits that are set for individual
-//! principals, and the counts of each principal's sources. Name memory may take at most half of the
-//! memory limit, which leaves the other half to the layers. Within its half, name memory has
-//! priority: layers are evicted to make room for it.
+//! *Name memory* holds the principals themselves, and the counts of their sources. It may take at
+//! most half of the memory limit, which leaves the other half to the layers. Within its half, name
+//! memory has priority: layers are evicted to make room for it.
 //!
 //! If a principal has a key limit, none of its live keys is evicted.
 //!

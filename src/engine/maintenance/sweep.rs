@@ -41,9 +41,6 @@ impl Engine {
     /// Sweeps the slot at `cursor`, and adds what it drops to `swept`. Returns the next cursor, or
     /// `None` after the last slot. A sweep starts with the cursor 0.
     pub(crate) fn sweep_step(&self, cursor: u64, swept: &mut Swept) -> Option<u64> {
-        if let Some(reserved) = &self.limits.reserved {
-            reserved.free_if_expired(self.window(self.time.latest_ms()));
-        }
         let start = cursor - cursor % CURSORS_PER_SLOT;
         let slot = self.registry.slot_at((cursor / CURSORS_PER_SLOT) as usize)?;
         if let Some(id) = self.principal_to_sweep(&slot) {
@@ -93,8 +90,8 @@ impl Engine {
         })
     }
 
-    /// Drops a principal if it is idle and its quota has refilled. Returns the number of expired
-    /// layers that it had, or `None` if it was not dropped.
+    /// Drops a principal if it is idle, has no limits of its own, and its quota has refilled.
+    /// Returns the number of expired layers that it had, or `None` if it was not dropped.
     #[cold]
     pub(crate) fn drop_if_idle(&self, id: PrincipalId) -> Option<u32> {
         let slot = self.registry.slot(id).filter(|slot| slot.is_listed(id))?;
@@ -105,11 +102,23 @@ impl Engine {
         self.view(id, |view| {
             let is_idle = slot.is_idle(view.window);
             // Wait for the quota to refill, or a new principal of this name would gain tokens.
-            if !is_idle || !view.quota_state().is_as_new(self.config.limiter_config(), view.window.now_ms) {
+            if !is_idle || view.own_limits().any() || !view.quota_state().is_full(view.window.now_ms) {
                 return None;
             }
             self.drop_principal(view)
         })?
+    }
+
+    /// Drops a principal that only its own limits have kept: it is idle, or has never had a key.
+    pub(crate) fn drop_if_unused(&self, id: PrincipalId) {
+        self.view(id, |view| {
+            let value = view.copy();
+            let is_empty = value.admitted == 0 && value.keys.live_count(view.window) == 0;
+            // A key in a layer is not published, so it could go with the principal.
+            let may_go = is_empty && view.layers().is_empty() && !view.own_limits().any();
+            may_go.then(|| self.drop_principal(view))
+        });
+        self.drop_if_idle(id);
     }
 
     /// Drops the principal that `view` has read, and returns the number of expired layers that it

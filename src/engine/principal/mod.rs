@@ -28,6 +28,8 @@ pub(crate) use state::State;
 pub(crate) use view::{Loaded, Published, View};
 
 use super::keys::{table, Keys, EXACT_SET_CAPACITY};
+use super::limits::OwnLimits;
+use super::name::Label;
 use crate::config::{Config, MAX_PRINCIPALS};
 use crate::quota::sources::{Decay, Sources};
 use crate::quota::{state::QuotaState, windowed_limiter::SAMPLES_BYTES, Limiter};
@@ -139,8 +141,13 @@ pub(crate) struct PrincipalValue {
     /// The number of keys that the principal had admitted when this value was published.
     pub(crate) admitted: u64,
     pub(crate) shared: Arc<Shared>,
+    pub(crate) label: Option<Arc<Label>>,
     /// The number of keys whose memory was reserved when the principal was created, at most 64.
     pub(crate) prepaid_keys: u8,
+    /// Whether the quota, or the lack of one, is the principal's own and not the default.
+    pub(crate) has_own_quota: bool,
+    /// The same for the key limit.
+    pub(crate) has_own_key_limit: bool,
 }
 
 impl PrincipalValue {
@@ -190,6 +197,16 @@ impl PrincipalValue {
             sources: None,
             admitted: 0,
             shared: Arc::new(shared),
+            label: None,
+            has_own_quota: false,
+            has_own_key_limit: false,
+        }
+    }
+
+    pub(crate) fn own_limits(&self) -> OwnLimits {
+        OwnLimits {
+            quota: self.has_own_quota.then(|| self.quota_state.quota()),
+            key_limit: self.has_own_key_limit.then_some(self.key_limit),
         }
     }
 

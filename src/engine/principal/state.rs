@@ -11,6 +11,7 @@ use super::descriptor::Finished;
 use super::{PrincipalId, PrincipalValue, Shared};
 use crate::decision::Refusal;
 use crate::engine::keys::{table::Table, Found};
+use crate::engine::limits::OwnLimits;
 use crate::quota::state::{Payment, QuotaState, Refused};
 use crate::ring::{HashedKey, Layer, Window};
 use crate::sync::Arc;
@@ -44,6 +45,7 @@ impl<'a> State<'a> {
             sources: old.sources.clone(),
             admitted: old.admitted.wrapping_add(self.finished.spent.tokens),
             shared: Arc::clone(&old.shared),
+            label: old.label.clone(),
             ..*old
         }
     }
@@ -55,6 +57,10 @@ impl<'a> State<'a> {
         let mut quota_state = self.principal.quota_state.clone();
         quota_state.spend(self.finished.spent);
         quota_state
+    }
+
+    pub(crate) fn own_limits(&self) -> OwnLimits {
+        self.principal.own_limits()
     }
 
     /// Returns `false` for the stand-in of a principal that has no place in the engine.

@@ -10,30 +10,35 @@ use jni::objects::{JByteArray, JClass};
 use jni::sys::jlong;
 use jni::{Env, EnvUnowned};
 
-/// A tenant begins with one of these, or else with the length of its text.
-const INTEGER: u8 = 255;
-const HASH: u8 = 254;
+/// A tenant begins with one of these kinds. Text and bytes go on with a length of 16 bits.
+const HASH: u8 = 0;
+const INTEGER: u8 = 1;
+const TEXT: u8 = 2;
+const BYTES: u8 = 3;
 
 fn write_usage(bytes: &mut Vec<u8>, usage: TenantUsage) {
     let quota = usage.quota.map_or([f64::NAN; 2], |quota| [quota.rate_per_hour(), quota.burst()]);
     let counts = [usage.active_keys, usage.key_limit.unwrap_or(u64::MAX), usage.remaining, usage.refusals];
     bytes.extend(counts.map(|number| to_jlong(number).to_be_bytes()).as_flattened());
     bytes.extend(quota.map(f64::to_be_bytes).as_flattened());
+    bytes.extend([usage.has_own_key_limit, usage.has_own_quota].map(u8::from));
 }
 
 fn write_tenant(bytes: &mut Vec<u8>, tenant: Option<Key<'_>>) {
-    match tenant {
+    let (kind, name) = match tenant {
+        None => return bytes.push(HASH),
         Some(Key::Integer(number)) => {
             bytes.push(INTEGER);
-            bytes.extend(number.to_be_bytes());
+            return bytes.extend(number.to_be_bytes());
         }
-        // Only an engine's snapshot can bring a longer name.
-        Some(Key::Text(text)) if text.len() < HASH.into() => {
-            bytes.push(text.len() as u8);
-            bytes.extend(text.as_bytes());
-        }
-        _ => bytes.push(HASH),
-    }
+        Some(Key::Text(text)) => (TEXT, text.as_bytes()),
+        Some(Key::Bytes(name)) => (BYTES, name),
+    };
+    // Only a forged or an engine's snapshot can bring a longer name.
+    let Ok(length) = u16::try_from(name.len()) else { return bytes.push(HASH) };
+    bytes.push(kind);
+    bytes.extend(length.to_be_bytes());
+    bytes.extend(name);
 }
 
 fn to_array<'frame>(env: &mut Env<'frame>, bytes: &[u8]) -> Result<JByteArray<'frame>, JavaException> {

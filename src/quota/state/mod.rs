@@ -25,8 +25,6 @@ use super::bucket::Refill;
 use super::shared_bucket::{Balance, Level, SharedBucket, Spent};
 use super::terms::{Limiter, LimiterConfig, Quota};
 use super::windowed_limiter::{Span, WindowedLimiter};
-use crate::sync::Arc;
-use saved::SetAside;
 
 /// The state of the limiter that enforces one quota: a token bucket or a sliding window.
 #[derive(Clone)]
@@ -128,17 +126,6 @@ pub(crate) struct QuotaState {
     last: Option<(Quota, LimiterState)>,
     /// Whether the last quota is enforced. If not, the principal has no quota.
     is_in_force: bool,
-    /// Whether the quota, or the lack of one, was set for this principal's name. If not, the
-    /// principal follows the engine's default.
-    is_own: bool,
-    /// The tokens that this principal had in a restored snapshot. A restore does not bring back a
-    /// quota that was set for the principal's name. So its tokens wait here until the application
-    /// sets that quota again.
-    set_aside: Option<Arc<SetAside>>,
-    /// The number of tokens that the principal has taken. It matters only after a restore: when the
-    /// snapshot's tokens in `set_aside` are put back into use, the tokens that were taken meanwhile
-    /// are deducted from them.
-    charged: u32,
 }
 
 impl QuotaState {
@@ -197,7 +184,7 @@ impl QuotaState {
     #[inline(always)]
     pub(crate) fn pay(&mut self, payment: Payment) {
         match (payment, &mut self.last) {
-            (Payment::Free, _) => return,
+            (Payment::Free, _) => {}
             (
                 Payment::Token(balance) | Payment::FromReserve(balance),
                 Some((_, LimiterState::Bucket(bucket))),
@@ -207,7 +194,6 @@ impl QuotaState {
             (Payment::Place { at_ms }, Some((_, LimiterState::Window(window)))) => window.take(at_ms),
             _ => unreachable!("the payment is of another quota state"),
         }
-        self.charged = self.charged.saturating_add(1);
     }
 
     /// Adds the payment for one more key at `now_ms` to `spent`, the sum of the payments that are
@@ -231,32 +217,18 @@ impl QuotaState {
     pub(crate) fn spend(&mut self, spent: Spent) {
         if let (true, Some((_, LimiterState::Bucket(bucket)))) = (self.is_in_force, &mut self.last) {
             *bucket = bucket.after(spent);
-            self.charged = self.charged.saturating_add(spent.tokens as u32);
         }
     }
 
-    /// Returns this state after a change to `quota`, where `None` means no quota. `is_own` says
-    /// whether the quota was set for the principal's name, and not as the default.
-    pub(crate) fn changed(
-        &self,
-        quota: Option<Quota>,
-        is_own: bool,
-        config: LimiterConfig,
-        now_ms: u64,
-    ) -> Self {
-        let running = self.with_quota(quota, config, now_ms);
-        let next = if is_own { self.resumed(running, config, now_ms) } else { running };
-        Self { is_own, ..next }
-    }
-
-    fn with_quota(&self, quota: Option<Quota>, config: LimiterConfig, now_ms: u64) -> Self {
+    /// Returns this state after a change to `quota`, where `None` means no quota.
+    pub(crate) fn changed(&self, quota: Option<Quota>, config: LimiterConfig, now_ms: u64) -> Self {
         let Some(new) = quota else { return Self { is_in_force: false, ..self.clone() } };
         let limiter = match self.last_limiter() {
             Some(limiter) if self.last_quota() == quota => limiter.clone(),
             Some(limiter) => limiter.next(new, config, now_ms),
-            None => self.first_limiter(new, config, now_ms),
+            None => LimiterState::full(new, config, now_ms),
         };
-        Self { last: Some((new, limiter)), is_in_force: true, ..self.clone() }
+        Self { last: Some((new, limiter)), is_in_force: true }
     }
 
     /// Returns the milliseconds until a caller gets a token, if `ahead` other callers each take one
@@ -287,14 +259,18 @@ impl QuotaState {
         self.limiter().map(|limiter| limiter.tokens(now_ms))
     }
 
-    /// Returns whether the limiter has refilled completely, and so have any tokens that are kept
-    /// from a restored snapshot. Only then may the engine drop the principal. A new principal
-    /// starts with all tokens, so an earlier drop would give it tokens for free.
-    pub(crate) fn is_as_new(&self, config: LimiterConfig, now_ms: u64) -> bool {
-        self.is_full(now_ms) && self.is_set_aside_full(config, now_ms)
+    /// Drops the limiter if it has all its tokens, so that the next quota starts with all of its
+    /// own, even if it is a higher quota.
+    pub(crate) fn renew_if_full(&mut self, now_ms: u64) {
+        if self.is_full(now_ms) {
+            *self = Self::default();
+        }
     }
 
-    fn is_full(&self, now_ms: u64) -> bool {
+    /// Returns whether the limiter has refilled completely. Only then may the engine drop the
+    /// principal. A new principal starts with all tokens, so an earlier drop would give it tokens
+    /// for free.
+    pub(crate) fn is_full(&self, now_ms: u64) -> bool {
         self.last_limiter().is_none_or(|limiter| limiter.is_full(now_ms))
     }
 

@@ -1,7 +1,6 @@
 //! Tests of a quota state with both kinds of limiter, also across changes of the quota.
 
 use super::*;
-use crate::snapshot::{Reader, Writer, VERSION};
 
 const HOUR: u64 = 3_600_000;
 const BUCKET: LimiterConfig = LimiterConfig { limiter: Limiter::TokenBucket, window_ms: HOUR };
@@ -18,7 +17,7 @@ struct Test {
 
 impl Test {
     fn new(rate: f64, burst: f64, config: LimiterConfig) -> Self {
-        Self { quota_state: QuotaState::default().changed(quota(rate, burst), false, config, 0), config }
+        Self { quota_state: QuotaState::default().changed(quota(rate, burst), config, 0), config }
     }
 
     fn admits(&mut self, now_ms: u64) -> bool {
@@ -32,8 +31,8 @@ impl Test {
         (0..tries).filter(|_| self.admits(now_ms)).count()
     }
 
-    fn set(&mut self, quota: Option<Quota>, is_own: bool, now_ms: u64) {
-        self.quota_state = self.quota_state.changed(quota, is_own, self.config, now_ms);
+    fn set(&mut self, quota: Option<Quota>, now_ms: u64) {
+        self.quota_state = self.quota_state.changed(quota, self.config, now_ms);
     }
 
     fn tokens(&self, now_ms: u64) -> f64 {
@@ -63,26 +62,12 @@ fn only_a_window_never_holds_more_than_the_rate() {
 }
 
 #[test]
-fn a_names_quota_gets_the_restored_tokens_even_if_it_equals_the_default() {
-    let mut writer = Writer::new(VERSION, 0);
-    QuotaState::default().changed(None, true, BUCKET, 0).write(&mut writer, 0);
-    let bytes = writer.finish().unwrap();
-    let quota_state = QuotaState::read(&mut Reader::new(&bytes).unwrap(), BUCKET, None, 0..HOUR).unwrap();
-    let mut test = Test { quota_state, config: BUCKET };
-    test.set(quota(10.0, 1.0), false, 0);
-    test.set(quota(100.0, 1.0), false, 0);
-    assert_eq!(test.tokens(0), 10.0);
-    test.set(quota(100.0, 1.0), true, 0);
-    assert_eq!(test.tokens(0), 100.0);
-}
-
-#[test]
 fn windowed_what_was_admitted_stays_counted() {
     let mut test = Test::new(100.0, 1.0, WINDOWED);
     assert_eq!((test.admitted(40, 0), test.tokens(0)), (40, 60.0));
-    test.set(quota(1000.0, 1.0), true, 0);
+    test.set(quota(1000.0, 1.0), 0);
     assert_eq!(test.tokens(0), 960.0);
-    test.set(quota(10.0, 1.0), true, 0);
+    test.set(quota(10.0, 1.0), 0);
     assert_eq!((test.tokens(HOUR - 1), test.tokens(HOUR)), (0.0, 10.0));
 }
 
@@ -92,7 +77,7 @@ fn windowed_changes_do_not_stop_what_comes_back() {
     let mut test = Test::new(3600.0, 0.0, WINDOWED);
     let mut passed = 0;
     for now in (0..60_000).step_by(100) {
-        test.set(quota(3600.0 + f64::from(now as u32 / 100 % 2), 0.0), true, now);
+        test.set(quota(3600.0 + f64::from(now as u32 / 100 % 2), 0.0), now);
         passed += u32::from(test.admits(now));
     }
     assert!((48..=61).contains(&passed), "{passed} in a minute");
@@ -103,10 +88,10 @@ fn lowering_cuts_and_raising_keeps() {
     let mut test = Test::new(100.0, 1.0, BUCKET);
     assert_eq!((test.admitted(40, 0), test.tokens(0)), (40, 60.0));
     for rate in [1000.0, 2000.0] {
-        test.set(quota(rate, 1.0), true, 0);
+        test.set(quota(rate, 1.0), 0);
         assert!((test.tokens(0) - 60.0).abs() < 1e-6);
     }
-    test.set(quota(10.0, 1.0), true, 0);
+    test.set(quota(10.0, 1.0), 0);
     assert_eq!((test.tokens(0), test.admitted(50, 0)), (10.0, 10));
 }
 
@@ -115,11 +100,10 @@ fn without_a_quota_nothing_is_throttled_and_the_next_one_goes_on() {
     for config in [BUCKET, WINDOWED] {
         let mut test = Test::new(10.0, 1.0, config);
         assert_eq!(test.admitted(7, 0), 7);
-        test.set(None, true, 0);
+        test.set(None, 0);
         assert_eq!((test.admitted(1000, 0), test.quota_state.tokens(0)), (1000, None));
-        assert!(!test.quota_state.is_as_new(config, 0), "{config:?}: a new one would be full");
-        test.set(None, false, 0);
-        test.set(quota(10.0, 1.0), true, 0);
+        assert!(!test.quota_state.is_full(0), "{config:?}: a new one would be full");
+        test.set(quota(10.0, 1.0), 0);
         assert!((test.tokens(0) - 3.0).abs() < 1e-6, "{config:?}");
     }
 }

@@ -103,8 +103,7 @@ fn a_name_that_gets_no_slot_evicts_nothing() {
         pids = pids.end..pids.end + 1000;
     }
     // A long name takes the rest of the memory, all but a few bytes.
-    let free = limit - engine.totals(0).memory_bytes;
-    engine.set_quota(&"x".repeat(free as usize - 300), None, 0).unwrap();
+    super::fill_with_a_name(&engine, 40, 0);
     let before = engine.totals(0);
     assert!(before.memory_bytes > limit - 100);
     assert_eq!(place(&engine, "bob", 0), None);

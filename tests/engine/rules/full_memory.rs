@@ -195,8 +195,8 @@ fn active_keys_last_for_weeks_in_a_memory_without_a_free_byte() {
     let [alice, bob] = ["alice", "bob"].map(|name| engine.intern(name, 0));
     assert_eq!(passed(&engine, &alice, 0..200, 0), 200);
     passed(&engine, &bob, 0..70_000, 0);
-    let free = MEBIBYTE - engine.totals(0).memory_bytes;
-    engine.set_quota(&"x".repeat(free as usize - 256), None, 0).unwrap();
+    super::fill_with_a_name(&engine, 0, 0);
+    assert_eq!(engine.totals(0).memory_bytes, MEBIBYTE);
     for now in (1..2_500).map(|period| period * PERIOD) {
         // Bob keeps his table, and with it the memory.
         assert_eq!(engine.track(&bob, 69_999, now), Decision::Known);
@@ -306,8 +306,8 @@ fn the_snapshot_of_a_full_memory_opens_whole() {
 fn fill_memory(engine: &Engine, now: u64) -> String {
     engine.set_key_limit("large", Some(60_000), now).unwrap();
     assert_eq!(passed(engine, &engine.intern("large", now), 0..60_000, now), 60_000);
-    let name = "x".repeat((MEBIBYTE - engine.totals(now).memory_bytes) as usize - 300);
-    engine.set_quota(&name, None, now).unwrap();
+    let name = super::fill_with_a_name(engine, 40, now);
+    assert_eq!(engine.totals(now).memory_bytes, MEBIBYTE - 40);
     name
 }
 

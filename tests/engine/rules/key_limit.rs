@@ -131,7 +131,11 @@ fn a_names_own_limit_holds_beyond_max_principals_also_after_a_restore() {
     let (after, restored) = Engine::restore(config().build().unwrap(), &engine.snapshot(0), 0).unwrap();
     assert_eq!((restored.principals, restored.principals_left_out), (4, 0));
     assert_eq!(live(&after, &after.intern("late", 0), 0), 100);
-    assert_eq!(engine.sweep(HOUR).principals, 4);
+    assert_eq!(after.key_limit(&early), Some(3));
+    assert!(
+        after.has_own_key_limit(&early) && !after.has_own_quota(&early) && !after.has_own_key_limit(&third)
+    );
+    assert_eq!(engine.sweep(HOUR).principals, 2);
     assert_eq!(engine.track(&late, 0, HOUR), Decision::Admitted);
 }
 

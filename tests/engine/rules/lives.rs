@@ -172,15 +172,13 @@ fn a_login_after_a_logout_passes_in_a_full_memory() {
             assert_eq!(life.engine.refusal(bob, None, u64::MAX, life.now), Some(Refusal::Memory));
             if step % 5 == 0 {
                 // A long name takes what is too little for a page of bob's.
-                let free = MEBIBYTE - life.engine.totals(life.now).memory_bytes;
-                let _ = life.engine.set_quota(&"x".repeat(free.saturating_sub(256) as usize), None, life.now);
+                super::fill_with_a_name(&life.engine, 0, life.now);
             }
             life.work(2 * keys, 3 * keys);
             life.check_count();
             assert!(life.engine.totals(life.now).memory_bytes <= MEBIBYTE);
             if step == 4 {
                 life.restart();
-                life.engine.set_key_limit("bob", Some(MEBIBYTE), life.now).unwrap();
             }
         }
         assert!(life.logins > keys / 4 && life.refusals > 0, "seed {seed}: {} logins", life.logins);

@@ -147,8 +147,7 @@ fn calls_wait_only_once_for_memory_that_a_pinned_principal_holds() {
     let [large, small] = ["large", "small"].map(|name| engine.intern(name, 0));
     assert_eq!(engine.track(&small, u64::MAX, 0), Decision::Admitted);
     (0..120_000).for_each(|key| _ = engine.track(&large, key, 0));
-    let free = (1 << 20) - engine.totals(0).memory_bytes;
-    engine.set_quota(&"x".repeat(free as usize - 300), None, 0).unwrap();
+    super::fill_with_a_name(&engine, 40, 0);
     let pinned = engine.pin(&large, 0);
     let before = sleeps();
     (0..100).for_each(|key| assert_eq!(engine.track(&small, key, key * 1000), Decision::Admitted));

@@ -51,3 +51,13 @@ fn place(engine: &Engine, name: &str, now: u64) -> Option<Principal> {
 fn remember(engine: &Engine, id: &Principal, pids: std::ops::Range<u64>, now: u64) {
     pids.for_each(|pid| assert_eq!(engine.remember(id, pid, now), Decision::Known));
 }
+
+/// Takes all but `spare_bytes` of the free memory, for a long name with a quota. Returns the name.
+fn fill_with_a_name(engine: &Engine, spare_bytes: u64, now: u64) -> String {
+    let _ = engine.set_quota("", None, now);
+    let free = engine.config().max_memory_bytes() - engine.totals(now).memory_bytes;
+    engine.clear_quota("", now);
+    let name = "x".repeat(free.saturating_sub(spare_bytes) as usize);
+    let _ = engine.set_quota(&name, None, now);
+    name
+}

@@ -52,7 +52,7 @@ fn a_source_that_is_alone_gets_as_much_as_calls_without_one() {
         let mut tenant = Tenant::new(100.0, 1.0, Limiter::TokenBucket);
         let mut hours: Vec<_> =
             (0..10).map(|hour| (0..100).filter(|_| asks(&mut tenant, hour * HOUR)).count()).collect();
-        tenant.engine.set_quota("user", quota(1000.0, 1.0), 10 * HOUR).unwrap();
+        tenant.engine.set_quota("user", quota(1000.0, 1.0), 10 * HOUR - 1).unwrap();
         let tries = |hour| (0..3600).map(move |second| hour * HOUR + second * SECOND);
         hours.extend((10..15).map(|hour| tries(hour).filter(|&now| asks(&mut tenant, now)).count()));
         hours

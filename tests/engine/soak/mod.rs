@@ -309,7 +309,7 @@ fn soak(seconds: u64) {
     let seed = from_env("SEED").unwrap_or_else(|| RandomState::new().hash_one(0));
     eprintln!("soak: {seconds} s, SEED={seed}, {:?}", limiter(seed));
     let soak = Soak::new(seconds, seed);
-    let empty = soak.engine.totals(START_MS).memory_bytes;
+    let empty = Engine::new(soak.engine.config().clone()).totals(START_MS).memory_bytes;
     let tally = soak.run();
     let violations = soak.violations.lock().expect("no thread panics with it");
     assert!(
@@ -368,8 +368,9 @@ fn soak(seconds: u64) {
     assert!(totals.stats.re_recorded > 0 && totals.stats.ghost_hits > 0, "no layer rotated");
     assert!(most_used > 0.5, "no quota was used up");
 
-    // After two windows all is gone, and its memory is free.
+    // After two windows all is gone that has no quota of its own, and its memory is free.
     let later = now + 2 * WINDOW_MS;
+    soak.names.iter().for_each(|name| soak.engine.clear_quota(name, later));
     soak.engine.sweep(later);
     let after = soak.engine.totals(later);
     assert_eq!((after.principals, after.stats.layers, after.stats.live_pids), (0, 0, 0));

@@ -331,8 +331,9 @@ public final class KeyLimiter extends NativeObject {
      * Calls {@code visit} with each tenant and its {@link #usage(String) usage}, in no order. Other
      * calls go on, so a tenant that comes or goes may be missing or come twice.
      *
-     * <p>A tenant comes as a {@link Long} or a {@link String}. It is null if the limiter has kept
-     * only its hash: if it has over 64 bytes, is not UTF-8, or begins with a zero byte.
+     * <p>A tenant comes as a {@link Long}, a {@link String}, or a {@code byte[]} if it is not
+     * UTF-8. It is null if it has over 1,024 bytes, because the limiter keeps only its hash. Each
+     * tenant with limits of its own is listed, also if it is idle.
      *
      * <p>This call can be slow, because it first does the cleanup of {@link #tenants}.
      */
@@ -349,8 +350,9 @@ public final class KeyLimiter extends NativeObject {
     /**
      * Gives a tenant its own key limit, in place of the default.
      *
-     * <p>It holds from the next call until it is cleared. A lower limit ends no active key. A
-     * restore sets no limits, so set them again after it.
+     * <p>It holds from the next call until it is cleared, also after a restore. A lower limit ends
+     * no active key. The tenant keeps its place, and does not count towards {@link
+     * Builder#maxTenants}.
      *
      * @param keys 0 or more. {@link Long#MAX_VALUE} means no limit
      * @throws IllegalArgumentException if a value is out of its range
@@ -682,8 +684,18 @@ public final class KeyLimiter extends NativeObject {
      *     restore, but begins again once the tenant was reset, or was dropped as idle
      * @param perHour the rate of the quota in force, or NaN
      * @param burst the burst of the quota in force, or NaN
+     * @param hasOwnKeyLimit whether the key limit is the tenant's own, and not the default
+     * @param hasOwnQuota whether the quota is the tenant's own, and not the default
      */
-    public record Usage(long activeKeys, long keyLimit, long remaining, long refusals, double perHour, double burst) {}
+    public record Usage(
+            long activeKeys,
+            long keyLimit,
+            long remaining,
+            long refusals,
+            double perHour,
+            double burst,
+            boolean hasOwnKeyLimit,
+            boolean hasOwnQuota) {}
 
     /** The settings of a limiter. They are checked when it is created. Not thread-safe. */
     public static final class Builder {

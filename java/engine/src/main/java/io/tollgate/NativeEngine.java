@@ -15,7 +15,7 @@ final class NativeEngine {
      * Raise it whenever a native signature or a packed format changes. It is compared with the
      * library's own version on loading.
      */
-    static final int ABI_VERSION = 7;
+    static final int ABI_VERSION = 8;
 
     /** Lengths of the arrays that {@link #stats} and {@link #totals} fill. */
     static final int STATS_COUNTS = 8;
@@ -129,6 +129,8 @@ final class NativeEngine {
     static native void setDefaultKeyLimit(long handle, long keys, long nowMs);
 
     static native long keyLimit(long handle, Principal principal, long id);
+
+    static native boolean hasOwnLimit(long handle, Principal principal, long id, boolean isQuota);
 
     static native boolean forget(long handle, Principal principal, long id, long key, long nowMs);
 

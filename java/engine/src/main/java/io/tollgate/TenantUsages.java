@@ -6,8 +6,9 @@ import java.util.function.BiConsumer;
 
 /** Reads what src/jni/simple/tenant_usage.rs writes. */
 final class TenantUsages {
-    private static final int INTEGER = 255;
-    private static final int HASH = 254;
+    private static final int HASH = 0;
+    private static final int INTEGER = 1;
+    private static final int TEXT = 2;
 
     private TenantUsages() {}
 
@@ -24,20 +25,27 @@ final class TenantUsages {
     }
 
     private static Object tenant(ByteBuffer rest) {
-        int kindOrLength = Byte.toUnsignedInt(rest.get());
-        if (kindOrLength == INTEGER) {
+        int kind = rest.get();
+        if (kind == INTEGER) {
             return rest.getLong();
         }
-        if (kindOrLength == HASH) {
+        if (kind == HASH) {
             return null;
         }
-        byte[] text = new byte[kindOrLength];
-        rest.get(text);
-        return new String(text, StandardCharsets.UTF_8);
+        byte[] name = new byte[Short.toUnsignedInt(rest.getShort())];
+        rest.get(name);
+        return kind == TEXT ? new String(name, StandardCharsets.UTF_8) : name;
     }
 
     private static KeyLimiter.Usage usage(ByteBuffer rest) {
         return new KeyLimiter.Usage(
-                rest.getLong(), rest.getLong(), rest.getLong(), rest.getLong(), rest.getDouble(), rest.getDouble());
+                rest.getLong(),
+                rest.getLong(),
+                rest.getLong(),
+                rest.getLong(),
+                rest.getDouble(),
+                rest.getDouble(),
+                rest.get() != 0,
+                rest.get() != 0);
     }
 }

@@ -57,11 +57,12 @@ public final class Tollgate extends NativeObject {
      * Creates an engine that knows what a {@link #snapshot} holds, for what is left of the window.
      *
      * <p>The settings may differ from those of the old engine. What no longer fits is left out and
-     * counted. Set the quotas and key limits of principals again: a snapshot does not hold them.
+     * counted. Each principal keeps its own limits.
      *
      * @param nowMs by the clock of the engine that made the snapshot
      * @throws IOException if the bytes are cut, damaged or no snapshot. In that case, {@link
-     *     #create} an empty engine. Also if the system has no memory for the engine
+     *     #create} an empty engine. Also if a limiter has saved them, if the system has no memory
+     *     for the engine, or if the settings have no room for the principals with their own limits
      * @throws IllegalArgumentException names the setting, its value and its range
      */
     public static Restored restore(TollgateConfig config, byte[] snapshot, long nowMs) throws IOException {
@@ -467,6 +468,25 @@ public final class Tollgate extends NativeObject {
         long handle = openHandle();
         try {
             return NativeEngine.keyLimit(handle, principal, principal.handle());
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /** Returns whether a principal has a key limit of its own, or is exempt. */
+    public boolean hasOwnKeyLimit(Principal principal) {
+        return hasOwnLimit(principal, false);
+    }
+
+    /** Returns whether a principal has a quota of its own, or is exempt. */
+    public boolean hasOwnQuota(Principal principal) {
+        return hasOwnLimit(principal, true);
+    }
+
+    private boolean hasOwnLimit(Principal principal, boolean isQuota) {
+        long handle = openHandle();
+        try {
+            return NativeEngine.hasOwnLimit(handle, principal, principal.handle(), isQuota);
         } finally {
             Reference.reachabilityFence(this);
         }

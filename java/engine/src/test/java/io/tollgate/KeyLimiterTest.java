@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -101,12 +102,13 @@ class KeyLimiterTest {
             }
             limiter.reset("acme");
             limiter.reset(7);
-            assertEquals(new KeyLimiter.Usage(0, 3, 3, 0, 500, 1), limiter.usage(7));
+            assertEquals(new KeyLimiter.Usage(0, 3, 3, 0, 500, 1, true, false), limiter.usage(7));
             assertEquals(bytes, limiter.memoryBytes());
             limiter.save(file);
         }
         try (var limiter = builder.restoreFile(file)) {
             assertFalse(limiter.isActive("acme", 1));
+            assertEquals(3, limiter.usage(7).keyLimit());
             assertEquals(500, limiter.remaining("acme"));
             assertTrue(limiter.isActive("globex", 1));
         }
@@ -168,19 +170,26 @@ class KeyLimiterTest {
 
     @Test
     void tenants_are_listed_with_their_usage() {
-        String hashed = "x".repeat(65);
+        String longest = "x".repeat(1024);
+        String hashed = longest + "x";
         try (var limiter = builder().keyLimit(1).build()) {
             limiter.setKeyLimit(-7, Long.MAX_VALUE);
             limiter.setQuota(-7, 10, 0.5);
             limiter.check(-7, 1);
             limiter.check(hashed, 1);
+            limiter.check(longest, 1);
+            limiter.check(new byte[] {-1}, 1);
             limiter.check("zo\u00eb", 1);
             limiter.check("zo\u00eb", 2);
             var listed = new HashMap<Object, KeyLimiter.Usage>();
-            limiter.forEachTenant(listed::put);
-            assertEquals(3, listed.size());
-            assertEquals(new KeyLimiter.Usage(1, Long.MAX_VALUE, 4, 0, 10, 0.5), listed.get(-7L));
-            assertEquals(new KeyLimiter.Usage(1, 1, 0, 1, Double.NaN, Double.NaN), listed.get("zo\u00eb"));
+            limiter.forEachTenant((tenant, usage) ->
+                    listed.put(tenant instanceof byte[] bytes ? Arrays.toString(bytes) : tenant, usage));
+            assertEquals(5, listed.size());
+            assertEquals(limiter.usage(longest), listed.get(longest));
+            assertEquals(limiter.usage(new byte[] {-1}), listed.get("[-1]"));
+            assertEquals(new KeyLimiter.Usage(1, Long.MAX_VALUE, 4, 0, 10, 0.5, true, true), listed.get(-7L));
+            assertEquals(
+                    new KeyLimiter.Usage(1, 1, 0, 1, Double.NaN, Double.NaN, false, false), listed.get("zo\u00eb"));
             assertEquals(listed.get(-7L), limiter.usage(-7));
             assertEquals(listed.get(null), limiter.usage(hashed));
             assertEquals(0, limiter.usage(new byte[0]).activeKeys());

@@ -15,9 +15,6 @@ public final class UserRoom {
 
     private static final String TYPICAL_NAME = "u".repeat(32);
 
-    /** With such a name. */
-    private static final int OWN_QUOTA_BYTES = 300;
-
     private UserRoom() {}
 
     /** Logs one line if fewer users can have a quota than the settings allow. */
@@ -28,7 +25,7 @@ public final class UserRoom {
             AgentLog.warn("Tollgate has memory for about " + room + " active users, but " + Setting.MAX_USERS.key
                     + " = "
                     + settings.maxUsers() + ". Further users have no quota. Raise " + Setting.MAX_MEMORY.key
-                    + " to at least " + (perUser + MEMORY_PER_USER_BYTE * OWN_QUOTA_BYTES) * settings.maxUsers());
+                    + " to at least " + perUser * settings.maxUsers());
         }
     }
 
