@@ -118,9 +118,9 @@ impl Engine {
     /// Removes an active key, such as a session at its logout. The key stops counting towards the
     /// key limit at once. The quota gets no token back.
     ///
-    /// Returns `false` if it did nothing: the key is not active, or it is in a Bloom filter, which
-    /// can't forget one key. A principal gets such a filter only if it exceeds 64 keys while it has
-    /// no key limit.
+    /// Returns `false` if it did nothing: the key is not active, or the principal has no key limit.
+    /// Without a limit, keys go into Bloom filters, which can't forget one key. Those that are there
+    /// when a limit comes stay until they expire.
     ///
     /// # Examples
     /// ```

@@ -206,8 +206,8 @@ pub unsafe extern "C" fn tollgate_remember(
 /// Ends an active key, such as a session at its logout. Its place under the key limit is free at
 /// once. The quota gets no token back.
 ///
-/// Returns false if it did nothing: for NULL, a key that is not active, or a key in a Bloom filter.
-/// Only a principal that had more than 64 keys without a key limit has one.
+/// Returns false if it did nothing: for NULL, a key that is not active, or a principal without a
+/// key limit. Its keys go into Bloom filters, and stay there until they expire.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_forget(
     engine: *const tollgate_engine,

@@ -145,7 +145,7 @@ impl PrincipalValue {
 
 /// How `forget` removes a key from the principal.
 pub(crate) enum EndPlan {
-    /// The key cannot be removed: it is not live, or it is in a Bloom filter layer.
+    /// The key cannot be removed: it is not live, is in a layer, or has no key limit.
     Impossible,
     /// Remove the key from the exact set, with a swap.
     InSet,
@@ -260,6 +260,11 @@ impl State<'_> {
     /// writes, and must be replaced first.
     #[inline(always)]
     pub(crate) fn plan_end(&self, key: HashedKey) -> Result<EndPlan, Missing> {
+        // Without a key limit, only the first 64 keys are exact. If those could end, a caller's
+        // small test would pass, and its large tenants would fail.
+        if !self.principal.has_key_limit() {
+            return Ok(EndPlan::Impossible);
+        }
         let keys = &self.principal.keys;
         let lookup = keys.find(key, self.window);
         if lookup.found == Found::Absent || keys.find_in_layers(key.hash, self.window) != Found::Absent {

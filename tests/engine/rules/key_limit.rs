@@ -246,3 +246,18 @@ fn the_count_stays_between_the_keys_of_three_periods_and_those_of_four() {
         assert!((200..700).contains(&steps_with_refusals), "{limit}: {steps_with_refusals}");
     }
 }
+
+#[test]
+fn a_logout_works_for_few_sessions_as_it_does_for_many() {
+    for key_limit in [None, Some(1_000)] {
+        for sessions in [1, 64, 100] {
+            let engine = engine(builder().default_key_limit(key_limit));
+            let alice = &engine.intern("alice", 0);
+            assert_eq!(admitted(&engine, alice, 0..sessions, 0), sessions);
+            for key in 0..sessions {
+                let has_ended = engine.forget(alice, key, 0);
+                assert_eq!([has_ended, !engine.contains(alice, key, 0)], [key_limit.is_some(); 2]);
+            }
+        }
+    }
+}

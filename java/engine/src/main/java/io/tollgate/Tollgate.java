@@ -301,8 +301,8 @@ public final class Tollgate extends NativeObject {
      * Ends an active key, such as a session at its logout. Its place under the key limit is free at
      * once. The quota gets no token back.
      *
-     * @return false if it did nothing: the key is not active, or the key is in a Bloom filter. Only
-     *     a principal that had more than 64 keys without a key limit has one
+     * @return false if it did nothing: the key is not active, or the principal has no key limit.
+     *     Its keys then go into Bloom filters, and stay there until they expire
      */
     public boolean forget(Principal principal, long key, long nowMs) {
         long handle = openHandle(nowMs);
