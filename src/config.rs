@@ -6,6 +6,7 @@
 use crate::error::{within, ConfigError, Double};
 use crate::quota::{Limiter, LimiterConfig, Quota};
 use crate::ring::Window;
+use crate::time::ClockKind;
 use std::fmt;
 use std::hash::{BuildHasher, RandomState};
 
@@ -54,7 +55,7 @@ pub struct Config {
     max_throttle_ms: u32,
     max_principals: u32,
     max_memory_bytes: u64,
-    monotonic_clock: bool,
+    pub(crate) clock_kind: ClockKind,
     seed: Seed,
 }
 
@@ -143,14 +144,14 @@ impl Config {
     /// Returns `true` if the host has promised a monotonic clock.
     #[must_use]
     pub fn monotonic_clock(&self) -> bool {
-        self.monotonic_clock
+        self.clock_kind != ClockKind::Settable
     }
 
     /// The settings of a `KeyLimiter`'s engine. There the window is the shortest time for which a
     /// key is known, instead of the longest.
-    pub(crate) fn for_key_limiter(self) -> Self {
+    pub(crate) fn for_key_limiter(self, clock_kind: ClockKind) -> Self {
         let window_ms = Window::keeping(self.window_ms, self.layers).window_ms;
-        Self { window_ms, has_only_tables: true, counts_known: false, ..self }
+        Self { window_ms, clock_kind, has_only_tables: true, counts_known: false, ..self }
     }
 
     /// The memory of one row of slots.
@@ -205,7 +206,7 @@ impl Default for ConfigBuilder {
             max_throttle_ms: 30_000,
             max_principals: 10_000,
             max_memory_bytes: 64 << 20,
-            monotonic_clock: false,
+            clock_kind: ClockKind::Settable,
             seed: Seed(0),
         };
         Self { config, seed: None }
@@ -295,13 +296,15 @@ impl ConfigBuilder {
 
     /// Promises that all times come from a clock that is never set. Default: `false`.
     ///
-    /// The engine then guesses nothing: any late time counts as the latest one, and any time ahead
-    /// as time that has passed, unless it is ahead by millennia. That also suits the times of
-    /// events that can be very late. The clock may begin again at a
-    /// [restore](crate::Engine::restore).
+    /// A late time then counts as the latest one, and a time ahead as time that has passed. That
+    /// also suits the times of events, which can be very late. Only a clock that stays over a year
+    /// behind counts as set back.
     ///
-    /// With this promise, one time from the future freezes expiry and refill until your clock
-    /// catches up. Without it, the engine expects that the clock can be wrong:
+    /// At a [restore](crate::Engine::restore), such a clock may be behind the snapshot. If it shows
+    /// dates, in milliseconds since 1970, the engine waits until it has caught up. Any other clock
+    /// has begun again, so the engine goes on from the snapshot.
+    ///
+    /// Without this promise, the engine expects that the clock can be wrong:
     ///
     /// - A jump ahead of up to a year counts as a pause, so keys expire and quotas refill.
     /// - If the clock is set back, or old events are replayed, expiry and refill stop for about
@@ -309,7 +312,7 @@ impl ConfigBuilder {
     /// - A growing `time_jumps` in the totals shows that some call uses another clock or unit.
     #[must_use]
     pub fn monotonic_clock(mut self, is_monotonic: bool) -> Self {
-        self.config.monotonic_clock = is_monotonic;
+        self.config.clock_kind = if is_monotonic { ClockKind::Monotonic } else { ClockKind::Settable };
         self
     }
 

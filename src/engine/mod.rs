@@ -190,7 +190,7 @@ impl Engine {
             names_budget: Budget::new(budget.limit / 2),
             shortage: Shortage::new(),
             sweeper: Sweeper::new(&config),
-            time: CachePadded::new(EngineTime::new(config.monotonic_clock(), max_time_ms)),
+            time: CachePadded::new(EngineTime::new(config.clock_kind, max_time_ms)),
             config,
             budget,
             overflow_interns: AtomicU64::new(0),

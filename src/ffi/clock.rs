@@ -4,7 +4,8 @@ use std::os::raw::c_void;
 use std::time::Duration;
 
 /// Replaces the system's monotonic clock, in a test for example. It returns milliseconds from any
-/// origin. If it goes back, time stands still until it has caught up.
+/// origin. If it goes back by up to a year, time stands still until it has caught up. That also
+/// holds across a restore, if the origin is 1970. A clock with a recent origin may begin again.
 ///
 /// Each thread that uses the filter or limiter calls it, so it must be thread-safe. It must return:
 /// no exception and no longjmp. Its `context` must live until the filter or limiter is freed.

@@ -56,8 +56,11 @@ impl LayeredBloomFilterBuilder {
         self
     }
 
-    /// Replaces the system's monotonic clock, in a test for example. The clock may have any origin.
-    /// If it goes back, the filter's time stands still until the clock has caught up.
+    /// Replaces the system's monotonic clock, with the time of events for example. If the clock goes
+    /// back by up to a year, the filter's time stands still until the clock has caught up.
+    ///
+    /// That also holds across a restore, if the clock shows the time since 1970. A clock with a
+    /// recent origin, such as the program's start, may begin again at a restore.
     #[must_use]
     pub fn clock(mut self, clock: impl Fn() -> Duration + Send + Sync + 'static) -> Self {
         self.clock = Some(Clock::Replaced(Arc::new(clock)));

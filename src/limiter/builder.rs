@@ -8,7 +8,7 @@ use crate::config::{MAX_MEMORY_BYTES, MAX_PRINCIPALS, MIN_MEMORY_BYTES};
 use crate::error::within;
 use crate::settings::{checked_ms, invalid_input};
 use crate::sync::Arc;
-use crate::time::source::Clock;
+use crate::time::{source::Clock, ClockKind};
 use crate::{file, filter, snapshot, Config, ConfigError, Engine, Quota, Restored};
 use std::io;
 use std::path::Path;
@@ -90,8 +90,11 @@ impl KeyLimiterBuilder {
         self
     }
 
-    /// Replaces the system's monotonic clock, in a test for example. The clock may have any origin.
-    /// If it goes back, the limiter's time stands still until the clock has caught up.
+    /// Replaces the system's monotonic clock, with the time of events for example. If the clock goes
+    /// back by up to a year, the limiter's time stands still until the clock has caught up.
+    ///
+    /// That also holds across a restore, if the clock shows the time since 1970. A clock with a
+    /// recent origin, such as the program's start, may begin again at a restore.
     #[must_use]
     pub fn clock(mut self, clock: impl Fn() -> Duration + Send + Sync + 'static) -> Self {
         self.clock = Some(Clock::Replaced(Arc::new(clock)));
@@ -146,14 +149,13 @@ impl KeyLimiterBuilder {
         }
         let (tenants, bytes) = self.tenants_and_bytes()?;
         let config = Config::builder()
-            .monotonic_clock(true)
             .window_ms(checked_ms(self.window.unwrap_or(DEFAULT_WINDOW))?)
             .default_key_limit(engine_key_limit(self.key_limit))
             .default_quota(self.quota)
             .max_principals(tenants)
             .max_memory_bytes(bytes)
             .build()?;
-        Ok(config.for_key_limiter())
+        Ok(config.for_key_limiter(self.clock.as_ref().map_or(ClockKind::System, Clock::kind)))
     }
 
     /// Returns the maximum number of tenants and the memory limit in bytes, after checking their

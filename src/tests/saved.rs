@@ -76,3 +76,44 @@ fn a_stored_file_keeps_its_tenants_and_keys() {
         assert!((0..70).all(|key| limiter.forget(tenant, key)) && limiter.forget(tenant, "phone"));
     }
 }
+
+const TODAY_MS: u64 = 1_800_000_000_000;
+
+#[test]
+fn a_replay_from_before_the_save_loses_no_key() {
+    let at = |now_ms| {
+        let clock = TestClock::default();
+        clock.pass(now_ms);
+        (builder(&clock).key_limit(1), super::bloom_filter::builder(100, &clock), clock)
+    };
+    let (limiters, filters, _) = at(TODAY_MS);
+    let (limiter, filter) = (limiters.build().unwrap(), filters.build().unwrap());
+    assert!(limiter.check("acme", 1).is_ok() && filter.insert(1));
+    for start_ms in [0, TODAY_MS - 5 * WINDOW_MS] {
+        let (limiters, filters, clock) = at(start_ms);
+        let limiter = limiters.restore(&limiter.snapshot().unwrap()).unwrap();
+        let filter = filters.restore(&filter.snapshot().unwrap()).unwrap();
+        clock.pass(TODAY_MS - 5 * WINDOW_MS - start_ms);
+        while clock.pass(10_000) <= TODAY_MS + WINDOW_MS {
+            _ = (limiter.check("globex", 1), filter.insert(2));
+            assert!(limiter.is_active("acme", 1) && filter.contains(1), "from {start_ms}");
+        }
+        clock.pass(LONGEST_MS - WINDOW_MS);
+        assert!(!limiter.is_active("acme", 1) && !filter.contains(1), "from {start_ms}");
+    }
+}
+
+#[test]
+fn a_date_that_was_set_back_since_the_save_stops_no_expiry() {
+    let mut settings = KeyLimiter::builder().key_limit(1);
+    settings.clock = Some(Clock::starting_at(TODAY_MS + 5 * WINDOW_MS));
+    let limiter = settings.clone().build().unwrap();
+    limiter.check("acme", 1).unwrap();
+    let snapshot = limiter.engine.snapshot(TODAY_MS + 5 * WINDOW_MS);
+    let clock = Clock::starting_at(TODAY_MS);
+    settings.clock = Some(clock.clone());
+    let limiter = settings.restore(&snapshot).unwrap();
+    let is_active =
+        |after_ms| limiter.is_active_at(Key::Text("acme"), Key::Integer(1), clock.now_ms() + after_ms);
+    assert!(is_active(0) && !is_active(LONGEST_MS));
+}

@@ -2,9 +2,8 @@
 //! time](super#terms), which only goes forward. They are one pure function: [`ClockState::after`].
 //!
 //! The *latest time* is the engine's highest time so far. If a call's time is ahead of it, the
-//! engine's time advances to it. A call that is late gets the latest time. If the host has a
-//! monotonic clock, that is all. Any other clock may be wrong, and a wrong clock must not stop keys
-//! from expiring and quotas from refilling for good:
+//! engine's time advances to it. A call that is late gets the latest time. But a clock may be wrong,
+//! and that must not stop keys from expiring and quotas from refilling for good:
 //!
 //! | a call's time is | the engine assumes |
 //! |---|---|
@@ -13,6 +12,9 @@
 //! | a leap: further ahead | a pause |
 //! | over a year ahead or late | a mistake, unless a run of such calls lasts 25 seconds or more |
 //! | back at the previous clock | the run consisted of old events, so that clock counts again |
+//!
+//! A [monotonic](ClockKind) clock is trusted further: its late calls stay late for up to a year,
+//! and its leaps may last millennia.
 //!
 //! A [run](super::run) is a series of calls whose times are all far off, and a call in time ends
 //! it. After a run that is long enough, the engine *follows* the new clock: it changes its *lead*,
@@ -33,10 +35,22 @@ pub(super) const MAX_START_MS: u64 = 1 << 62;
 /// The value of an optional time that is not set. No real clock reaches it.
 pub(super) const NEVER: u64 = u64::MAX;
 
+/// What is known about the host's clock.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ClockKind {
+    /// A clock that may be set, such as the system's date.
+    Settable,
+    /// A clock that the host has promised never to set, or the time of its events.
+    Monotonic,
+    /// The default clock of a filter and a limiter. It is monotonic, but each object starts it at
+    /// the system's date.
+    System,
+}
+
 /// A copy of the engine's time, with all the state that the rules need to detect a wrong clock.
 #[derive(Clone, Copy)]
 pub(super) struct ClockState {
-    pub(super) is_monotonic: bool,
+    pub(super) kind: ClockKind,
     /// The highest host's time that counts, in milliseconds. A higher one is ignored.
     pub(super) max_host_ms: u64,
     /// The engine's time: the highest so far, in milliseconds.
@@ -63,17 +77,19 @@ impl ClockState {
             return self.with_jump();
         }
         let ahead_ms = self.ahead_ms(now_ms, self.lead_ms);
-        // An engine accepts any time as its first. After that, even a monotonic clock is not
-        // trusted if it advances by millennia.
+        let (most_late_ms, longest_leap_ms) = match self.kind {
+            ClockKind::Settable => (TOLERANCE_MS.into(), YEAR_MS),
+            ClockKind::Monotonic | ClockKind::System => (YEAR_MS, MAX_REAL_MS.into()),
+        };
+        // An engine accepts any time as its first.
         let is_first = self.latest_ms == 0 && ahead_ms > 0;
-        let is_trusted = is_first || (self.is_monotonic && ahead_ms <= MAX_REAL_MS.into());
-        if is_trusted || ahead_ms.abs() <= TOLERANCE_MS.into() {
+        if is_first || (-most_late_ms..=TOLERANCE_MS.into()).contains(&ahead_ms) {
             self.after_call_in_time(now_ms, ahead_ms.clamp(0, MAX_START_MS.into()) as u64)
         } else if ahead_ms < -YEAR_MS {
             self.after_call_of_run(now_ms, StepLimits::FAR_BEHIND)
         } else if ahead_ms < 0 {
             self.after_call_of_run(now_ms, StepLimits::SET_BACK)
-        } else if ahead_ms <= YEAR_MS {
+        } else if ahead_ms <= longest_leap_ms {
             self.after_leap(now_ms, ahead_ms as u64)
         } else if now_ms <= MAX_REAL_MS {
             self.with_jump().after_call_of_run(now_ms, StepLimits::FAR_AHEAD)
@@ -109,7 +125,7 @@ impl ClockState {
         }
     }
 
-    /// Returns the state after a call that is `ahead_ms` ahead, between ten minutes and a year.
+    /// Returns the state after a call that is `ahead_ms` ahead, which is over ten minutes.
     ///
     /// If the host's clock was set back earlier, such a leap can have two causes: the host has
     /// returned to its previous clock, or it has paused. Each cause implies how much time has

@@ -29,12 +29,16 @@ pub(crate) mod steady;
 mod ticks;
 mod uptime;
 
-pub(crate) use clock::MAX_REAL_MS;
+pub(crate) use clock::{ClockKind, MAX_REAL_MS};
 
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use clock::{ClockState, MAX_START_MS, NEVER};
 use run::{Run, TOLERANCE_MS};
+
+/// The lowest time that counts as a date: 2001, in milliseconds since 1970. No program or machine
+/// runs for 31 years.
+const FIRST_DATE_MS: u64 = 1_000_000_000_000;
 
 /// The time of an engine or a filter, which all its threads share. It holds the fields of a
 /// [`ClockState`], each in an atomic word.
@@ -44,21 +48,21 @@ pub(crate) struct EngineTime {
     previous_clock_ms: AtomicU64,
     previous_lead_ms: AtomicU64,
     run: AtomicU64,
-    is_monotonic: bool,
+    kind: ClockKind,
     max_host_ms: u64,
     jumps: AtomicU64,
 }
 
 impl EngineTime {
     /// Creates a time that ignores each host's time above `max_host_ms`.
-    pub(crate) fn new(is_monotonic: bool, max_host_ms: u64) -> Self {
+    pub(crate) fn new(kind: ClockKind, max_host_ms: u64) -> Self {
         Self {
             latest_ms: AtomicU64::new(0),
             lead_ms: AtomicU64::new(0),
             previous_clock_ms: AtomicU64::new(NEVER),
             previous_lead_ms: AtomicU64::new(0),
             run: AtomicU64::new(Run::NONE.pack()),
-            is_monotonic,
+            kind,
             max_host_ms,
             jumps: AtomicU64::new(0),
         }
@@ -70,9 +74,15 @@ impl EngineTime {
         let taken_ms = taken_ms.min(MAX_START_MS);
         self.latest_ms.store(taken_ms, Relaxed);
         self.lead_ms.store(lead_ms, Relaxed);
-        if self.is_monotonic && self.read().ahead_ms(now_ms, lead_ms) < 0 {
-            // A monotonic clock is behind the snapshot only if its machine has restarted. Go on
-            // from the time of the snapshot.
+        let may_begin_again = match self.kind {
+            ClockKind::Settable => false,
+            // A clock that shows dates does not start at 0. If it is behind, it is the time of
+            // events that are replayed, and will catch up.
+            ClockKind::Monotonic => taken_ms.wrapping_sub(lead_ms) < FIRST_DATE_MS,
+            ClockKind::System => true,
+        };
+        if may_begin_again && self.read().ahead_ms(now_ms, lead_ms) < 0 {
+            // Go on from the time of the snapshot.
             self.lead_ms.store(taken_ms.wrapping_sub(now_ms), Relaxed);
         }
         self.advance(now_ms);
@@ -160,7 +170,7 @@ impl EngineTime {
 
     fn read(&self) -> ClockState {
         ClockState {
-            is_monotonic: self.is_monotonic,
+            kind: self.kind,
             max_host_ms: self.max_host_ms,
             latest_ms: self.latest_ms(),
             // Acquire, and before the previous clock is loaded: a new lead publishes that clock.
@@ -196,7 +206,7 @@ mod tests {
     fn a_right_clock_is_followed_within_a_minute_after_one_that_was_years_off() {
         for wrong in [0, 1, 5_000, HOUR, TODAY / 2, 2 * TODAY, TODAY * 1_000_000, u64::MAX] {
             for every in [1, 1_000, 4_999, 7_000, 10_000] {
-                let time = EngineTime::new(false, u64::MAX);
+                let time = EngineTime::new(ClockKind::Settable, u64::MAX);
                 let first = time.advance(wrong);
                 (0..=60_000 / every).for_each(|n| _ = time.advance(TODAY + n * every));
                 let then = time.at(TODAY + 60_000);
@@ -215,10 +225,10 @@ mod tests {
         /// The host's clock jumps, and then runs for long enough that the engine may follow it.
         #[test]
         fn a_call_that_only_reads_gets_the_same_time_as_one_that_writes(
-            is_monotonic: bool,
+            kind in prop::sample::select(&[ClockKind::Settable, ClockKind::Monotonic]),
             jumps in prop::collection::vec((-2..=2_i64, -1..=1_i64, 0..100_u64), 20),
         ) {
-            let time = EngineTime::new(is_monotonic, u64::MAX);
+            let time = EngineTime::new(kind, u64::MAX);
             let mut now_ms = TODAY;
             for (bounds, further_ms, calls) in jumps {
                 let start_ms = now_ms.wrapping_add_signed(bounds * TOLERANCE_MS as i64 + further_ms);
@@ -232,7 +242,7 @@ mod tests {
 
     #[test]
     fn wrong_times_ahead_are_not_followed() {
-        let time = EngineTime::new(false, u64::MAX);
+        let time = EngineTime::new(ClockKind::Settable, u64::MAX);
         time.advance(TODAY);
         for n in 0..200_000 {
             // The largest number, nanoseconds, and nanoseconds since the host started.

@@ -2,7 +2,7 @@
 //! user has supplied in its place.
 
 use super::cached::CachedClock;
-use super::uptime::Uptime;
+use super::{uptime::Uptime, ClockKind};
 use crate::sync::Arc;
 use std::fmt;
 use std::time::{Duration, UNIX_EPOCH};
@@ -36,6 +36,13 @@ impl Clock {
         match CachedClock::get() {
             Some(clock) => Self::Cached { clock, offset_ms: start_utc_ms.wrapping_sub(clock.now_ms()) },
             None => Self::System { start: Uptime::now(), start_utc_ms },
+        }
+    }
+
+    pub(crate) fn kind(&self) -> ClockKind {
+        match self {
+            Self::System { .. } | Self::Cached { .. } => ClockKind::System,
+            Self::Replaced(_) => ClockKind::Monotonic,
         }
     }
 

@@ -216,3 +216,12 @@ fn a_monotonic_clock_may_begin_again_at_a_restore() {
     assert_eq!(admitted(&engine, alice, 200..400, HOUR / 2), 50);
     assert!(!engine.contains(alice, 0, HOUR));
 }
+
+#[test]
+fn a_monotonic_clock_that_was_years_ahead_once_stops_no_refill_for_good() {
+    let engine = engine(builder().monotonic_clock(true).default_quota(quota(100.0, 1.0)));
+    let alice = &engine.intern("alice", TODAY);
+    assert_eq!(admitted(&engine, alice, 0..200, 2 * TODAY), 100);
+    (0..60).for_each(|second| _ = engine.track(alice, 0, TODAY + second * 1000));
+    assert_eq!(admitted(&engine, alice, 200..400, TODAY + 2 * HOUR), 100);
+}

@@ -11,6 +11,14 @@ final class ClockReading {
 
     /** @param replaced null for the system's clock */
     static long of(InstantSource replaced) {
-        return replaced == null ? SYSTEM : Math.max(0, replaced.millis());
+        if (replaced == null) {
+            return SYSTEM;
+        }
+        long millis = replaced.millis();
+        // The lowest value is the watermark of a stream that has had no event.
+        if (millis < 0 && millis != Long.MIN_VALUE) {
+            throw new IllegalArgumentException("the clock shows " + millis + " ms, but must show 0 or more");
+        }
+        return Math.max(0, millis);
     }
 }
