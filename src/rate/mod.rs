@@ -3,7 +3,7 @@
 //! | type | answers |
 //! |---|---|
 //! | [`WindowedRate`] | How many events per second? Over a window of samples, in three variants |
-//! | [`Sliding`] | How many events per hour? In six words of memory; each principal has one |
+//! | [`Sliding`] | How many events per hour? Each principal has such a rate |
 //! | [`Gcra`] | May one more event pass? One token at a time, never below zero, like a quota |
 //! | [`TokenBucket`] | How long must this caller wait? For amounts; may go below zero (KIP-599) |
 //! | [`DispatchEstimator`] | How many entries should a dispatcher read for a consumer's permits? |
@@ -24,6 +24,7 @@ mod windowed;
 
 pub use crate::quota::{Charge, Gcra, Refill};
 pub use dispatch::DispatchEstimator;
+pub(crate) use sliding::Samples as SlidingSamples;
 pub use sliding::Sliding;
 pub use token_bucket::TokenBucket;
 pub use windowed::{Policy, WindowedRate, MAX_SAMPLES};

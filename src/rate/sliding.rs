@@ -8,6 +8,7 @@
 //! no event is ever added to a sample that has been replaced. Counts stop at 2^32 - 1.
 
 use crate::sync::{AtomicU64, Ordering::Relaxed};
+use crate::time::steady::SteadyTime;
 
 /// The number of samples in a window.
 const SAMPLES: u64 = 4;
@@ -27,8 +28,9 @@ const MAX_SAMPLES_AHEAD: u32 = 1 << 20;
 /// still in the window, so the rate never jumps without an event. Kafka's pull request 12045
 /// proposes such a rate as a later improvement.
 ///
-/// Times are milliseconds from any origin. Each call takes the length of the window, which must be
-/// the same in all calls. That length is rounded down to a multiple of 4 ms, but is at least 4 ms.
+/// Times are milliseconds from any origin. The rate follows a clock that is set back. Each call
+/// takes the length of the window, which must be the same in all calls. That length is rounded down
+/// to a multiple of 4 ms, but is at least 4 ms.
 ///
 /// # Examples
 /// ```
@@ -39,6 +41,13 @@ const MAX_SAMPLES_AHEAD: u32 = 1 << 20;
 /// assert_eq!(rate.per_hour(3_000, 3_600_000), 3.0);
 /// ```
 pub struct Sliding {
+    samples: Samples,
+    time: SteadyTime,
+}
+
+/// The samples of a sliding rate, for a time that is never set back.
+#[derive(Default)]
+pub(crate) struct Samples {
     slots: [AtomicU64; SLOTS],
 }
 
@@ -64,15 +73,22 @@ impl Sliding {
     /// Creates a rate without events.
     #[must_use]
     pub fn new() -> Self {
-        Self { slots: std::array::from_fn(|_| AtomicU64::new(0)) }
+        Self { samples: Samples::default(), time: SteadyTime::starting_at(0) }
     }
 
-    /// Counts one event at `now_ms`. An event that is a window or more older than the latest event
-    /// may be ignored. Lock-free.
+    /// Counts one event at `now_ms`. Lock-free.
     pub fn record(&self, now_ms: u64, window_ms: u64) {
-        self.record_many(1, now_ms, window_ms);
+        self.samples.record_many(1, self.time.advance(now_ms), window_ms);
     }
 
+    /// Returns the events per hour over the window that ends at `now_ms`. Wait-free.
+    #[must_use]
+    pub fn per_hour(&self, now_ms: u64, window_ms: u64) -> f64 {
+        self.samples.per_hour(self.time.at(now_ms), window_ms)
+    }
+}
+
+impl Samples {
     #[inline]
     pub(crate) fn record_many(&self, events: u32, now_ms: u64, window_ms: u64) {
         let number = now_ms / sample_ms(window_ms);
@@ -100,9 +116,7 @@ impl Sliding {
         });
     }
 
-    /// Returns the events per hour over the window that ends at `now_ms`. Wait-free.
-    #[must_use]
-    pub fn per_hour(&self, now_ms: u64, window_ms: u64) -> f64 {
+    pub(crate) fn per_hour(&self, now_ms: u64, window_ms: u64) -> f64 {
         let sample = sample_ms(window_ms);
         let number = now_ms / sample;
         let gone = (now_ms % sample) as f64 / sample as f64;
@@ -167,6 +181,23 @@ mod tests {
             rate.record(days * DAY, 4);
             assert_eq!(rate.per_hour(days * DAY, 4), 900_000.0, "{days} days");
         }
+    }
+
+    #[test]
+    fn the_rate_is_right_again_a_window_after_the_clock_was_set_back() {
+        const HOUR: u64 = 3_600_000;
+        let rate = Sliding::new();
+        (0..3600).for_each(|second| rate.record(30 * HOUR + second * 1000, 60_000));
+        (0..180).for_each(|second| rate.record(HOUR + second * 1000, 60_000));
+        let per_hour = rate.per_hour(HOUR + 180_000, 60_000);
+        assert!((per_hour - 3600.0).abs() < 100.0, "{per_hour}");
+    }
+
+    #[test]
+    fn a_clock_may_have_any_origin() {
+        let rate = Sliding::new();
+        (0..100).for_each(|second| rate.record((1 << 60) + second * 1000, 10_000));
+        assert!((3_000.0..4_000.0).contains(&rate.per_hour((1 << 60) + 99_000, 10_000)));
     }
 
     #[test]

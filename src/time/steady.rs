@@ -44,7 +44,7 @@ impl SteadyTime {
     pub(crate) fn at(&self, now_ms: u64) -> u64 {
         let latest_ms = self.latest_ms.load(Relaxed);
         let time_ms = now_ms.saturating_add(self.lead_ms.load(Relaxed));
-        if time_ms.saturating_sub(latest_ms) > MAX_LEAP_MS {
+        if is_too_far_ahead(time_ms, latest_ms) {
             latest_ms
         } else if latest_ms.saturating_sub(time_ms) <= MAX_LAG_MS {
             time_ms
@@ -59,8 +59,8 @@ impl SteadyTime {
         let latest_ms = self.latest_ms.load(Relaxed);
         let lead_ms = self.lead_ms.load(Relaxed);
         let time_ms = now_ms.saturating_add(lead_ms);
-        // A time that is ahead wraps around to far more than the bound.
-        if latest_ms.wrapping_sub(time_ms) <= MAX_LAG_MS && self.behind_since_ms.load(Relaxed) == NOT_BEHIND {
+        let is_in_time = latest_ms.checked_sub(time_ms).is_some_and(|lag_ms| lag_ms <= MAX_LAG_MS);
+        if is_in_time && self.behind_since_ms.load(Relaxed) == NOT_BEHIND {
             return time_ms;
         }
         self.move_to(now_ms, lead_ms, latest_ms)
@@ -69,7 +69,7 @@ impl SteadyTime {
     #[cold]
     fn move_to(&self, now_ms: u64, lead_ms: u64, latest_ms: u64) -> u64 {
         let time_ms = now_ms.saturating_add(lead_ms);
-        if time_ms.saturating_sub(latest_ms) > MAX_LEAP_MS {
+        if is_too_far_ahead(time_ms, latest_ms) {
             return latest_ms;
         }
         if latest_ms.saturating_sub(time_ms) <= MAX_LAG_MS {
@@ -87,6 +87,12 @@ impl SteadyTime {
             Err(_) => latest_ms,
         }
     }
+}
+
+/// Returns whether a time cannot be real. A clock may have any origin, so its first time may be
+/// anything but a negative number.
+fn is_too_far_ahead(time_ms: u64, latest_ms: u64) -> bool {
+    time_ms.saturating_sub(latest_ms) > if latest_ms == 0 { i64::MAX as u64 } else { MAX_LEAP_MS }
 }
 
 /// Returns the time that a call which is far behind gets by following its clock. Returns `None` if

@@ -35,7 +35,7 @@ use crate::quota::sources::{Decay, Sources};
 use crate::quota::{state::QuotaState, windowed_limiter::SAMPLES_BYTES, Limiter};
 use crate::ring::Window;
 use crate::sync::{next_serial, Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
-use crate::{memory::NameMemory, rate::Sliding, stats::Stats};
+use crate::{memory::NameMemory, rate::SlidingSamples, stats::Stats};
 
 /// The bytes reserved for a principal, not counting its name and keys. This number must not grow,
 /// or an old snapshot might no longer fit into its memory limit.
@@ -91,7 +91,7 @@ pub(crate) struct Shared {
     pub(crate) re_recorded: AtomicU64,
     pub(crate) ghost_hits: AtomicU64,
     /// The measured rate of admitted keys.
-    pub(crate) rate: Sliding,
+    pub(crate) rate: SlidingSamples,
 }
 
 /// The counters of a principal's sources, together with the memory reservation for them. All values
@@ -185,7 +185,7 @@ impl PrincipalValue {
             throttled: AtomicU64::new(0),
             re_recorded: AtomicU64::new(0),
             ghost_hits: AtomicU64::new(0),
-            rate: Sliding::new(),
+            rate: SlidingSamples::default(),
         };
         Self {
             name,
