@@ -156,7 +156,7 @@ fn broker(sleepers: usize) -> Results {
         let id = &ids[(key % USERS) as usize];
         match engine.touch(id, key, 0) {
             Touch::New => engine.track_from(id, key % 7, key, 0),
-            _ => Decision::Known,
+            Touch::Known => Decision::Known,
         }
     };
     let measure = |name, first_key: u64, is_right: fn(Decision) -> bool| {

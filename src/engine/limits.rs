@@ -202,6 +202,7 @@ impl Engine {
     /// Returns the key limit that applies to a principal, or `None` if it has no limit.
     #[must_use]
     pub fn key_limit(&self, principal: &Principal) -> Option<u64> {
+        #[expect(clippy::redundant_closure_for_method_calls, reason = "the method has one lifetime")]
         self.read(principal, 0, |state| state.key_limit())
     }
 

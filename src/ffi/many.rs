@@ -112,7 +112,7 @@ pub unsafe extern "C" fn tollgate_track_many(
     // SAFETY: NULL, live, readable or writable, by the caller's promise.
     unsafe {
         track_all(engine, principal, arrays, |engine, principal, keys, answers| {
-            engine.track_many(principal, keys, now_ms, answers)
+            engine.track_many(principal, keys, now_ms, answers);
         })
     }
 }

@@ -79,7 +79,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackMany<'frame>(
     let unowned = copy_of(&env);
     let track = |engine: &Engine, keys: &[u64], answers: &mut [Decision]| {
         ask(&unowned, &principal, id, |principal| {
-            engine.track_many(principal, keys, to_time_ms(now_ms), answers)
+            engine.track_many(principal, keys, to_time_ms(now_ms), answers);
         });
     };
     call_with_env(&mut env, |env| {
@@ -106,7 +106,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_trackManyFrom<'frame>(
     let unowned = copy_of(&env);
     let track = |engine: &Engine, keys: &[u64], answers: &mut [Decision]| {
         ask(&unowned, &principal, id, |principal| {
-            engine.track_many_from(principal, source as u64, keys, to_time_ms(now_ms), answers)
+            engine.track_many_from(principal, source as u64, keys, to_time_ms(now_ms), answers);
         });
     };
     call_with_env(&mut env, |env| {

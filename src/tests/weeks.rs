@@ -277,7 +277,7 @@ impl Service {
     fn clear_silent_tenants(&mut self) {
         self.limiter.for_each_tenant(|tenant, usage| match tenant {
             Some(Key::Text(name)) if usage.has_own_key_limit && name != FLOODER => {
-                self.limiter.clear_key_limit(name)
+                self.limiter.clear_key_limit(name);
             }
             _ => {}
         });

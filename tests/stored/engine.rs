@@ -44,7 +44,7 @@ fn describe(engine: &Engine, principal: &Principal, now_ms: u64) -> String {
         text += match decision {
             Decision::Admitted => " 1",
             Decision::Throttled { .. } => " 2",
-            other => panic!("a new key is {other:?}"),
+            Decision::Known => panic!("a new key is known"),
         };
     }
     text

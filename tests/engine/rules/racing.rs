@@ -32,7 +32,7 @@ fn race_for_ten_thousand_ids() -> u64 {
             match engine.track(alice, pid, 0) {
                 Decision::Admitted => admitted.fetch_add(1, SeqCst),
                 Decision::Known => contended.fetch_add(u64::from(new), SeqCst),
-                other => panic!("{other:?}"),
+                Decision::Throttled { .. } => panic!("a key is throttled"),
             };
         }
     };
@@ -270,7 +270,7 @@ fn an_id_that_nobody_admitted_is_not_known_while_its_principal_is_dropped() {
             match engine.track(alice, round, round * 2000) {
                 Decision::Known => known.fetch_add(1, SeqCst),
                 Decision::Admitted => admitted.fetch_add(1, SeqCst),
-                _ => 0,
+                Decision::Throttled { .. } => 0,
             };
             together.wait(2 * round + 1);
         }
