@@ -7,7 +7,8 @@
 //!
 //! ```text
 //! "TOLLGATE"  version u32  seed u64  taken_ms u64  lead_ms u64  period_ms u64  is_limiter u8
-//! principals: [ name, label, has_own_key_limit u8, key_limit u64, has_spare_slot u8, last_call u64,
+//! principals: [ name, label, has_own_key_limit u8, key_limit u64, has_spare_slot u8,
+//!               last_call u64,
 //!               known admitted throttled re_recorded ghost_hits u64,
 //!               balance, is_quota_in_force u8,
 //!               open u8,

@@ -1,6 +1,6 @@
-//! Makes random calls of the C interface with random arguments: NULL, wrong lengths, old principals,
-//! huge values, in any order. It keeps only the rule that no library can check: a pointer that is
-//! not NULL is valid.
+//! Makes random calls of the C interface with random arguments: NULL, wrong lengths, old
+//! principals, huge values, in any order. It keeps only the rule that no library can check: a
+//! pointer that is not NULL is valid.
 
 use super::input::Input;
 use std::ffi::c_char;

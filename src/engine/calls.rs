@@ -119,8 +119,8 @@ impl Engine {
     /// key limit at once. The quota gets no token back.
     ///
     /// Returns `false` if it did nothing: the key is not active, or the principal has no key limit.
-    /// Without a limit, keys go into Bloom filters, which can't forget one key. Those that are there
-    /// when a limit comes stay until they expire.
+    /// Without a limit, keys go into Bloom filters, which can't forget one key. Those that are
+    /// there when a limit comes stay until they expire.
     ///
     /// # Examples
     /// ```

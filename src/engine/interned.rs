@@ -82,8 +82,9 @@ impl fmt::Debug for Principal {
 impl Engine {
     /// Returns the principal with this name, and advances the engine's time to `now_ms`.
     ///
-    /// The principal takes a place in the engine only with its first key or its own limit. So to read
-    /// the statistics of `intern(name)` creates nothing, and keeps no principal from going idle.
+    /// The principal takes a place in the engine only with its first key or its own limit. So to
+    /// read the statistics of `intern(name)` creates nothing, and keeps no principal from going
+    /// idle.
     #[must_use]
     pub fn intern(&self, name: &str, now_ms: u64) -> Principal {
         self.time.advance(now_ms);

@@ -44,8 +44,8 @@
 //!
 //! Threads:
 //!
-//! - A [`PrincipalValue`] is an immutable *value* in an arc-swap cell: the principal at one moment. A
-//!   *swap* replaces the value by a changed copy.
+//! - A [`PrincipalValue`] is an immutable *value* in an arc-swap cell: the principal at one moment.
+//!   A *swap* replaces the value by a changed copy.
 //! - To *load* a value is to take a reference that keeps it in memory. A thread that has a value
 //!   loaded is a *reader*. Threads read and change a principal through a [`View`]
 //!   (principal/view.rs).

@@ -47,7 +47,8 @@ impl From<TenantUsage> for tollgate_tenant_usage {
 }
 
 /// Gets one tenant. Both pointers are valid until it returns, and the tenant's bytes are not
-/// terminated. `tenant` is NULL if it has over 1,024 bytes, because the limiter keeps only its hash.
+/// terminated. `tenant` is NULL if it has over 1,024 bytes, because the limiter keeps only its
+/// hash.
 ///
 /// It may call the limiter, and must return: no exception and no longjmp.
 pub type tollgate_tenant_visitor = Option<

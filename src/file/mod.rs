@@ -64,7 +64,8 @@ fn open_folder(folder: &Path) -> io::Result<File> {
     File::open(folder)
 }
 
-/// Reads a file like [`read_if_it_begins_with`]. Returns `None` if nothing has been saved there yet.
+/// Reads a file like [`read_if_it_begins_with`]. Returns `None` if nothing has been saved there
+/// yet.
 ///
 /// A missing folder is an error, because it may be a volume that is not mounted, and has the file.
 pub(crate) fn read_if_saved(magic: &[u8], path: &Path) -> io::Result<Option<Vec<u8>>> {

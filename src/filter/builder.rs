@@ -56,8 +56,8 @@ impl LayeredBloomFilterBuilder {
         self
     }
 
-    /// Replaces the system's monotonic clock, with the time of events for example. If the clock goes
-    /// back by up to a year, the filter's time stands still until the clock has caught up.
+    /// Replaces the system's monotonic clock, with the time of events for example. If the clock
+    /// goes back by up to a year, the filter's time stands still until the clock has caught up.
     ///
     /// That also holds across a restore, if the clock shows the time since 1970. A clock with a
     /// recent origin, such as the program's start, may begin again at a restore.
@@ -96,7 +96,8 @@ impl LayeredBloomFilterBuilder {
     }
 
     /// Creates a filter from a file that [`LayeredBloomFilter::save`] wrote, as
-    /// [`restore`](Self::restore) does from bytes. If its folder lacks the file, the filter is empty.
+    /// [`restore`](Self::restore) does from bytes. If its folder lacks the file, the filter is
+    /// empty.
     ///
     /// # Errors
     /// Returns the errors of `restore` and of the file system. The file stays as it is.

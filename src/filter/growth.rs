@@ -36,7 +36,8 @@ const MIN_FIRST_LAYER_BYTES: u64 = 1024;
 /// left. With less, tiny layers would pile up and slow each lookup.
 const SHORTAGE_DIVISOR: u64 = 8;
 
-/// Returns how many layers of `ring`, counted from the newest, stay if the system has no memory left.
+/// Returns how many layers of `ring`, counted from the newest, stay if the system has no memory
+/// left.
 pub(crate) fn layers_kept_in_shortage(ring: &[Layer]) -> usize {
     let bytes_of = |layers: &[Layer]| layers.iter().map(Layer::bytes).sum::<u64>();
     let enough = bytes_of(ring) / SHORTAGE_DIVISOR;

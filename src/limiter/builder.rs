@@ -90,8 +90,8 @@ impl KeyLimiterBuilder {
         self
     }
 
-    /// Replaces the system's monotonic clock, with the time of events for example. If the clock goes
-    /// back by up to a year, the limiter's time stands still until the clock has caught up.
+    /// Replaces the system's monotonic clock, with the time of events for example. If the clock
+    /// goes back by up to a year, the limiter's time stands still until the clock has caught up.
     ///
     /// That also holds across a restore, if the clock shows the time since 1970. A clock with a
     /// recent origin, such as the program's start, may begin again at a restore.

@@ -57,8 +57,8 @@ impl KeyLimiter {
     /// Gives a tenant its own quota, in place of the default. `None` means no quota.
     ///
     /// The quota applies from the next call until it is cleared, also after a restore. An active
-    /// tenant keeps its unused tokens, up to the new burst, and refills at the new rate. So a change
-    /// gives no fresh burst.
+    /// tenant keeps its unused tokens, up to the new burst, and refills at the new rate. So a
+    /// change gives no fresh burst.
     ///
     /// # Errors
     /// Returns an error if `max_tenants` tenants have limits of their own already, or if the memory

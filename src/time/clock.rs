@@ -2,8 +2,8 @@
 //! time](super#terms), which only goes forward. They are one pure function: [`ClockState::after`].
 //!
 //! The *latest time* is the engine's highest time so far. If a call's time is ahead of it, the
-//! engine's time advances to it. A call that is late gets the latest time. But a clock may be wrong,
-//! and that must not stop keys from expiring and quotas from refilling for good:
+//! engine's time advances to it. A call that is late gets the latest time. But a clock may be
+//! wrong, and that must not stop keys from expiring and quotas from refilling for good:
 //!
 //! | a call's time is | the engine assumes |
 //! |---|---|

@@ -13,8 +13,8 @@ use crate::sync::{AtomicU64, Ordering::Relaxed};
 /// The most milliseconds by which a call may be behind and still keep its own time. It is also how
 /// long calls must stay further behind before the time follows their clock.
 const MAX_LAG_MS: u64 = 60_000;
-/// The longest leap ahead that counts, in milliseconds: 278 years. A longer one is a time in another
-/// unit, and would leave no room for the time to go on.
+/// The longest leap ahead that counts, in milliseconds: 278 years. A longer one is a time in
+/// another unit, and would leave no room for the time to go on.
 const MAX_LEAP_MS: u64 = 1 << 43;
 /// The value of `behind_since_ms` while the latest call was in time.
 const NOT_BEHIND: u64 = u64::MAX;

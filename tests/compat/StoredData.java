@@ -23,7 +23,9 @@ public final class StoredData {
     private static final String FLOOD = "flood";
     private static final int FLOOD_PRODUCERS = 2_000;
     private static final int IDLE_PRODUCERS = 4_000;
-    /** An idle time that is longer than the check runs, so only the file can make a producer idle. */
+    /**
+     * An idle time that is longer than the check runs, so only the file can make a producer idle.
+     */
     private static final Duration IDLE_TIME = Duration.ofMinutes(2);
     /** A budget that holds the other topics' entries, but few of the idle ones. */
     private static final double SMALL_BUDGET_BYTES = 4_000;
@@ -85,7 +87,9 @@ public final class StoredData {
         Brokers.stop(broker);
     }
 
-    /** A recovery from the oldest snapshot that has packed producers needs each file of the chain. */
+    /**
+     * A recovery from the oldest snapshot that has packed producers needs each file of the chain.
+     */
     private static void chain(Path data) throws Exception {
         String oldest = files(data.resolve(FLOOD + "-0"), ".tollgate")
                 .get(0)
@@ -111,7 +115,10 @@ public final class StoredData {
         Brokers.stop(broker);
     }
 
-    /** With the file {@code tollgate.packed}, a recovery bounds its snapshots in a mode that does not pack. */
+    /**
+     * With the file {@code tollgate.packed}, a recovery bounds its snapshots in a mode that does
+     * not pack.
+     */
     private static void flag(Path data) throws Exception {
         KafkaRaftServer broker = startWithSmallBudget(data, "observe");
         Brokers.use(
@@ -153,8 +160,9 @@ public final class StoredData {
     }
 
     /**
-     * Sends each batch of the flooded topic again. A broker that knows the producer answers with the
-     * old offset. It tries only once, because a second try would find the producers of the first.
+     * Sends each batch of the flooded topic again. A broker that knows the producer answers with
+     * the old offset. It tries only once, because a second try would find the producers of the
+     * first.
      */
     private static void retryEachBatch(Path data) throws Exception {
         List<ByteBuffer> segments = new ArrayList<>();
@@ -166,7 +174,8 @@ public final class StoredData {
         try (Connection connection = new Connection(Brokers.port)) {
             for (ByteBuffer segment : segments) {
                 while (segment.hasRemaining()) {
-                    // A batch begins with its offset, which clients send as 0, and the size of the rest.
+                    // A batch begins with its offset, which clients send as 0, and the size of the
+                    // rest.
                     long offset = segment.getLong();
                     byte[] rest = new byte[segment.getInt()];
                     segment.get(rest);

@@ -1,10 +1,10 @@
 //! One principal, such as a Kafka user: the keys that it remembers, its limits, and its counts of
 //! new keys.
 //!
-//! To change a [`PrincipalValue`], a thread publishes a changed copy, or one atomic word that describes
-//! the change (view.rs). Counters that are only reported are in [`Shared`], which all values of a
-//! principal share. Known answers are counted by the slot, for all principals that it has ever
-//! held.
+//! To change a [`PrincipalValue`], a thread publishes a changed copy, or one atomic word that
+//! describes the change (view.rs). Counters that are only reported are in [`Shared`], which all
+//! values of a principal share. Known answers are counted by the slot, for all principals that it
+//! has ever held.
 //!
 //! # Terms
 //!

@@ -1,8 +1,8 @@
 //! Reads a principal's current state: its keys, its quota, and how long a new key must wait.
 //!
-//! A [`PrincipalValue`] is the value as it was published. A [`Finished`] holds the sums of the changes
-//! since then (view.rs). A [`State`] combines both. `source_count` is the count of the call's
-//! source.
+//! A [`PrincipalValue`] is the value as it was published. A [`Finished`] holds the sums of the
+//! changes since then (view.rs). A [`State`] combines both. `source_count` is the count of the
+//! call's source.
 //!
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`principal`](crate::engine::principal#terms).

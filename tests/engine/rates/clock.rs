@@ -6,8 +6,8 @@ const MINUTE: u64 = 60_000;
 const TODAY: u64 = 1_800_000_000_000;
 const STEPS_BACK: [u64; 5] = [30_000, 61_000, 119_000, 60 * MINUTE, TODAY / 2];
 
-/// The times of ten calls a second: for a minute up to `TODAY`, and then for five minutes by a clock
-/// that is `step_ms` behind. Each comes with the milliseconds since the step, or 0.
+/// The times of ten calls a second: for a minute up to `TODAY`, and then for five minutes by a
+/// clock that is `step_ms` behind. Each comes with the milliseconds since the step, or 0.
 fn calls(step_ms: u64) -> impl Iterator<Item = (u64, u64)> {
     let before = (TODAY - MINUTE..TODAY).step_by(100).map(|now| (now, 0));
     before.chain((0..5 * MINUTE).step_by(100).map(move |since| (TODAY - step_ms + since, since)))

@@ -280,8 +280,8 @@ public final class LayeredBloomFilter extends NativeObject {
          * goes back by up to a year, the filter's time stands still until it has caught up.
          *
          * <p>That also holds across a restore, if the clock shows dates. A clock that starts near 0
-         * may begin again at a restore. {@link Long#MIN_VALUE} milliseconds mean that it has no time
-         * yet. For any other time before 1970, a call throws {@link IllegalArgumentException}.
+         * may begin again at a restore. {@link Long#MIN_VALUE} milliseconds mean that it has no
+         * time yet. For any other time before 1970, a call throws {@link IllegalArgumentException}.
          */
         public Builder clock(InstantSource clock) {
             this.clock = Objects.requireNonNull(clock, "clock");

@@ -6,9 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** Reads the high watermarks of logs. One that cannot be read counts as 0, which is never too high. */
+/**
+ * Reads the high watermarks of logs. One that cannot be read counts as 0, which is never too high.
+ */
 public final class HighWatermarks {
-    /** Kafka's file in each log directory. After two lines, it has "TOPIC PARTITION OFFSET" in each. */
+    /**
+     * Kafka's file in each log directory. After two lines, it has "TOPIC PARTITION OFFSET" in each.
+     */
     private static final String CHECKPOINT = "replication-offset-checkpoint";
 
     private HighWatermarks() {}

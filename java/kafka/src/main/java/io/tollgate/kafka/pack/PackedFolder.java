@@ -272,7 +272,9 @@ public final class PackedFolder {
         replace(offset, temporary -> write(temporary, offset, selection, number, true));
     }
 
-    /** Writes an existing snapshot again, with all entries. A crash leaves the old or the new one. */
+    /**
+     * Writes an existing snapshot again, with all entries. A crash leaves the old or the new one.
+     */
     public synchronized void replaceWithWhole(long offset, ImmutableEntries entries) throws IOException {
         replace(offset, temporary -> writeWhole(temporary, entries, true));
     }

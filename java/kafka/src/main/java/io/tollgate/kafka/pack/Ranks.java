@@ -25,7 +25,9 @@ public record Ranks(long[] nonTransactional, long[] transactional, int stride) {
         return of(blocks, unpacked, filter, PackedEntry::rank);
     }
 
-    /** Returns the same sample, with what {@code rank} returns in place of each entry's own rank. */
+    /**
+     * Returns the same sample, with what {@code rank} returns in place of each entry's own rank.
+     */
     static Ranks of(
             List<Block> blocks,
             List<PackedEntry> unpacked,

@@ -16,9 +16,9 @@ import java.util.stream.LongStream;
  * PackedFile}).
  *
  * <p>Among transactional entries, and among non-transactional ones, the newer entry has the higher
- * {@linkplain PackedEntry#rank rank}. The ranks of the two kinds cannot be compared, so the times of
- * their last writes decide how many places each kind gets. An entry is then chosen if it reaches a
- * minimum rank. In a large log, both numbers are estimated from a sample of the entries.
+ * {@linkplain PackedEntry#rank rank}. The ranks of the two kinds cannot be compared, so the times
+ * of their last writes decide how many places each kind gets. An entry is then chosen if it reaches
+ * a minimum rank. In a large log, both numbers are estimated from a sample of the entries.
  */
 public final class Selection {
     /**

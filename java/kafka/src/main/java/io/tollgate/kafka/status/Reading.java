@@ -82,7 +82,9 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
         return isBudgetOn() ? number("HeapLimitPercent") : null;
     }
 
-    /** Returns {@code RemovalIdleSeconds}: -1 if a removal would forget nobody, or null if unknown. */
+    /**
+     * Returns {@code RemovalIdleSeconds}: -1 if a removal would forget nobody, or null if unknown.
+     */
     Long removalIdleSeconds() {
         return attributes.get("RemovalIdleSeconds") instanceof Long seconds ? seconds : null;
     }

@@ -127,8 +127,8 @@ final class Clients {
     }
 
     /**
-     * Returns one batch from each of up to {@code wanted} new producers. A transactional batch is followed
-     * by the marker that ends its transaction.
+     * Returns one batch from each of up to {@code wanted} new producers. A transactional batch is
+     * followed by the marker that ends its transaction.
      */
     List<RawBatch> flood(int wanted, long ageMs, boolean isTransactional) {
         int count = Math.min(wanted, maxFlood.getAsInt());

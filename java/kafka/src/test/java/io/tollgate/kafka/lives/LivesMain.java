@@ -15,7 +15,9 @@ import java.util.Locale;
 public final class LivesMain {
     private static final int MAX_FAILURES = Integer.getInteger("lives.failures", 3);
 
-    /** The lives take turns with these. Kafka writes the offsets in its file names in their digits. */
+    /**
+     * The lives take turns with these. Kafka writes the offsets in its file names in their digits.
+     */
     private static final List<Locale> LOCALES =
             List.of(Locale.US, Locale.forLanguageTag("fa-IR"), Locale.forLanguageTag("ar-EG"));
 

@@ -8,12 +8,13 @@ import java.util.Map;
 /**
  * An episode of a {@link Life}: many transactions end while the high watermark stands still, and
  * then it catches up. The log must keep few of them, and yet have the last stable offset of its
- * stock twin. That offset may be lower only while the high watermark crosses the older ones, and never
- * lower than before the stall. In a
- * mode that does not pack, the log must not differ at all.
+ * stock twin. That offset may be lower only while the high watermark crosses the older ones, and
+ * never lower than before the stall. In a mode that does not pack, the log must not differ at all.
  */
 final class StalledHighWatermark {
-    /** The number of ended transactions that a log keeps after a merge, according to docs/heap.md. */
+    /**
+     * The number of ended transactions that a log keeps after a merge, according to docs/heap.md.
+     */
     private static final int MAX_KEPT = 256;
 
     private static final int ENDED_BYTES = 150;

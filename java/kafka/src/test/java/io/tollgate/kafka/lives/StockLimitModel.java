@@ -8,9 +8,9 @@ import java.util.List;
  * Holds the agent to the stock limit of docs/heap.md: the producer state that a broker without the
  * agent could hold. It uses no code of the agent.
  *
- * <p>Until a life may have exceeded that limit, nobody can tell that the agent is there: no snapshot
- * is split, and no {@link Excuse} counts but Kafka's own behaviour. Afterwards, each clean stop must
- * still leave the snapshots that suit its side of the limit.
+ * <p>Until a life may have exceeded that limit, nobody can tell that the agent is there: no
+ * snapshot is split, and no {@link Excuse} counts but Kafka's own behaviour. Afterwards, each clean
+ * stop must still leave the snapshots that suit its side of the limit.
  */
 final class StockLimitModel {
     private static final int SMALL_ENTRY_BYTES = 264;

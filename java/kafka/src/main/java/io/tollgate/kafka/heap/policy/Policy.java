@@ -73,8 +73,8 @@ public record Policy(
 
     /**
      * Returns the most producer state that a broker without the agent is taken to hold, in bytes.
-     * That is all of the heap that Kafka does not need for its work. A share below 25 % lowers it to
-     * four budgets.
+     * That is all of the heap that Kafka does not need for its work. A share below 25 % lowers it
+     * to four budgets.
      */
     public static long stockLimit(Settings settings, long heapBytes, long workingBytes) {
         long usable = Math.max(heapBytes - workingBytes, Limits.scale(MIN_SHARE_FOR_LOADS, heapBytes));

@@ -128,7 +128,8 @@ public final class SnapshotLoads {
             ProducerState state = log.state();
             boolean needsFile = snapshot.needsFile(nowMs, state.expirationMs());
             if (needsFile && !disks.foundPacked()) {
-                // A replay would bring all entries back, and nothing could keep them within the heap.
+                // A replay would bring all entries back, and nothing could keep them within the
+                // heap.
                 reportForgotten(log, snapshot, "its file", "this Kafka version lacks what packing needs");
                 return null;
             }

@@ -32,7 +32,9 @@ public final class EndedInLog {
         byFirstOffset = ofKafka;
     }
 
-    /** Returns how many of them a merge would remove. Without the log's lock, it may be outdated. */
+    /**
+     * Returns how many of them a merge would remove. Without the log's lock, it may be outdated.
+     */
     public int excess() {
         return Math.max(0, byFirstOffset.size() - EndedTransactions.MAX);
     }

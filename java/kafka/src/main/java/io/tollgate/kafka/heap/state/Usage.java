@@ -93,7 +93,10 @@ public final class Usage {
         }
     }
 
-    /** Returns how many ended transactions a merge in all logs would remove. No {@link Kind} has them. */
+    /**
+     * Returns how many ended transactions a merge in all logs would remove. No {@link Kind} has
+     * them.
+     */
     public long endedTransactions() {
         return endedTransactions.get();
     }

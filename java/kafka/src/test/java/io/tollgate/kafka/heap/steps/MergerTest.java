@@ -18,7 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 class MergerTest extends Simulation {
     private static final int IN_BUDGET = (int) (BUDGET_BYTES / EndedTransactions.BYTES);
 
-    /** Ends transactions of two offsets each, from offset 0, and returns those that the log keeps. */
+    /**
+     * Ends transactions of two offsets each, from offset 0, and returns those that the log keeps.
+     */
     private TreeMap<Long, TxnMetadata> end(FakeLog log, int count) {
         TreeMap<Long, TxnMetadata> ended = new TreeMap<>();
         for (long first = 0; first < 2L * count; first += 2) {
