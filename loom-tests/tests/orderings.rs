@@ -277,17 +277,13 @@ fn a_known_id_against_a_sweep() {
         match race(
             &model,
             [
-                |model| Idle::Called(model.track(7, WINDOW)),
-                |model| Idle::Called(model.track(7, WINDOW)),
+                |model| Idle::Called(model.0.track(&model.1.without_name(), 7, WINDOW)),
+                |model| Idle::Called(model.0.track(&model.1.without_name(), 7, WINDOW)),
                 |model| Idle::Retired(model.retire(WINDOW)),
             ],
         ) {
             [Idle::Called(one), Idle::Called(other), Idle::Retired(true)] => {
-                // Both calls create the principal anew, and one may find both slots taken.
-                assert!(
-                    admitted(&[one, other]) <= 1
-                        && model.contains(7, WINDOW) == (admitted(&[one, other]) == 1)
-                );
+                assert!([one, other].iter().all(|answer| matches!(answer, Decision::Throttled { .. })));
             }
             [Idle::Called(one), Idle::Called(other), Idle::Retired(false)] => {
                 assert!(

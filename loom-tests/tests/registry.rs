@@ -41,7 +41,7 @@ fn stats(engine: &Engine, name: &str, now_ms: u64) -> Stats {
 fn a_stale_handle_never_reaches_the_slots_next_tenant() {
     explore(3, || {
         let engine = engine(config(1).default_quota(quota(4)));
-        let alice = engine.place("alice", 0).unwrap();
+        let alice = engine.place("alice", 0).unwrap().without_name();
         let decisions = race(
             &engine,
             [

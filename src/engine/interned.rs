@@ -39,6 +39,14 @@ impl Principal {
         self.name.as_deref().unwrap_or_default()
     }
 
+    /// Returns this principal without its name, so that it does not come back after a sweep. That
+    /// keeps a model small.
+    #[cfg(tollgate_loom)]
+    #[must_use]
+    pub fn without_name(&self) -> Self {
+        Self::new(self.id(), None)
+    }
+
     /// Returns the last handle, or [`PrincipalId::NONE`] if the last lookup of the name failed.
     #[inline(always)]
     pub(crate) fn id(&self) -> PrincipalId {
