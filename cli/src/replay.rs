@@ -22,7 +22,7 @@ const MEMORY_STEP: u64 = 1 << 18;
 /// The engines may take this many times `--memory`. If they forgot IDs to stay below that, the
 /// report would not show what a setting needs.
 const ENGINE_FACTOR: u64 = 8;
-/// Principals beyond this number share one quota. The engine needs the limit before it reads the
+/// The most principals that have a quota at a time. The engine needs the limit before it reads the
 /// trace.
 const MOST_PRINCIPALS: u32 = 50_000;
 
@@ -177,7 +177,7 @@ fn read(arguments: &Arguments, mut simulation: Simulation) -> Result<Answer, Str
     }
     if trace.principals().len() > MOST_PRINCIPALS as usize {
         notes.push(format!(
-            "Only {} users had a quota of their own. The others shared one.",
+            "At most {} users had a quota at a time. Any others had none.",
             thousands(MOST_PRINCIPALS.into())
         ));
     }

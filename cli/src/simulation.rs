@@ -4,7 +4,7 @@
 //! IDs that were idle for long leave the list, so a trace can be larger than the memory.
 
 use serde::Serialize;
-use tollgate::{Config, ConfigError, Decision, Engine, Quota};
+use tollgate::{Config, ConfigError, Decision, Engine, Quota, Refusal};
 
 use crate::id_list::{Dropped, IdList, Seen};
 use crate::options::refused;
@@ -106,8 +106,8 @@ pub struct Simulation {
 
 impl Simulation {
     /// A broker's partitions still know an ID that was idle for less than `expiration_ms`, so it
-    /// passes uncharged. Each of the first `principals` has its own quota, and all others share
-    /// one.
+    /// passes uncharged. Up to `principals` have a quota at a time. Further ones have none, as with
+    /// the agent.
     pub fn new(settings: &[Setting], expiration_ms: u64, principals: u32) -> Result<Self, String> {
         if settings.len() > MOST_SETTINGS {
             return Err(format!("{} settings: at most {MOST_SETTINGS} can be tried at once", settings.len()));
@@ -134,7 +134,7 @@ impl Simulation {
     }
 
     pub fn event(&mut self, event: &Event, principal: &str) {
-        self.now_ms = self.now_ms.max(event.time_ms);
+        self.now_ms = event.time_ms.clamp(self.now_ms, Engine::MAX_TIME_MS);
         let now_ms = self.now_ms;
         let (idle_ms, entry) = self.ids.used((event.principal, event.producer_id), now_ms);
         let is_held = event.is_held || idle_ms.is_some_and(|idle_ms| idle_ms < self.expiration_ms);
@@ -210,12 +210,23 @@ impl Trial {
         if self.principals.len() <= index {
             self.principals.resize(index + 1, PrincipalCounts::default());
         }
-        let decision = self.engine.track(id, event.producer_id, now_ms);
+        let is_really_known = idle_ms.is_some_and(|idle_ms| idle_ms < self.setting.window_ms) && !was_refused;
+        let has_no_room =
+            || self.engine.refusal(id, None, event.producer_id, now_ms) == Some(Refusal::Overflow);
+        let decision = match self.engine.track(id, event.producer_id, now_ms) {
+            Decision::Throttled { .. } if has_no_room() => {
+                if is_really_known {
+                    Decision::Known
+                } else {
+                    Decision::Admitted
+                }
+            }
+            decision => decision,
+        };
         let is_refused = matches!(decision, Decision::Throttled { .. });
         if decision == Decision::Known {
             self.known += 1;
-            let is_right = idle_ms.is_some_and(|idle_ms| idle_ms < self.setting.window_ms) && !was_refused;
-            self.wrongly_known += u64::from(!is_right);
+            self.wrongly_known += u64::from(!is_really_known);
         } else {
             self.charged_again += u64::from(idle_ms.is_some() && !was_refused);
             let principal = &mut self.principals[index];

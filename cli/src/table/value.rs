@@ -12,7 +12,7 @@ const UNAMBIGUOUS: &str = "written without a separator, which could mean thousan
 const TIME: &str = "milliseconds since 1970, or a time such as 2026-11-30T18:25:00Z";
 const ZONED: &str = "a time with its zone, such as 2026-11-30T18:25:00Z or 2026-11-30 19:25:00+01:00";
 const MILLISECONDS: &str =
-    "milliseconds since 1970, up to the year 9999: are these microseconds or nanoseconds?";
+    "milliseconds since 1970, up to the year 6428: are these microseconds or nanoseconds?";
 
 /// Removes spaces, and the invisible characters that exports leave around a value.
 pub fn trim(text: &str) -> &str {
@@ -76,10 +76,13 @@ pub fn time_ms(text: &str) -> Result<u64, &'static str> {
         ms.parse().ok().filter(|ms| *ms >= EARLIEST_PLAUSIBLE_MS as u64)
     };
     match whole(text).or_else(|must_be| without_fraction().ok_or(must_be)) {
-        Ok(ms) if ms <= Timestamp::MAX.as_millisecond() as u64 => Ok(ms),
+        Ok(ms) if ms <= tollgate::Engine::MAX_TIME_MS => Ok(ms),
         Ok(_) => Err(MILLISECONDS),
         Err(WHOLE | IN_RANGE) => match text.replace(" UTC", "Z").parse::<Timestamp>() {
-            Ok(time) => u64::try_from(time.as_millisecond()).map_err(|_| TIME),
+            Ok(time) => u64::try_from(time.as_millisecond())
+                .ok()
+                .filter(|&ms| ms <= tollgate::Engine::MAX_TIME_MS)
+                .ok_or(TIME),
             Err(_) if text.parse::<civil::DateTime>().is_ok() => Err(ZONED),
             Err(_) => Err(TIME),
         },
@@ -120,7 +123,14 @@ mod tests {
         for text in ["1796063100000.75", "2026-11-30 18:25:00 UTC", "2026-11-30 19:25:00+01"] {
             assert_eq!(time_ms(text), Ok(1_796_063_100_000), "{text}");
         }
-        let wrong = ["1.79606E+12", "2026-11-30 18:25", "01/02/2026", "46356.77", "1796063100000000"];
-        assert_eq!(wrong.map(time_ms), [UNROUNDED, ZONED, TIME, TIME, MILLISECONDS].map(Err));
+        let wrong = [
+            "1.79606E+12",
+            "2026-11-30 18:25",
+            "01/02/2026",
+            "46356.77",
+            "1796063100000000",
+            "7000-01-01T00:00:00Z",
+        ];
+        assert_eq!(wrong.map(time_ms), [UNROUNDED, ZONED, TIME, TIME, MILLISECONDS, TIME].map(Err));
     }
 }

@@ -97,6 +97,19 @@ fn each_of_many_principals_has_its_own_quota() {
 }
 
 #[test]
+fn principals_beyond_the_limit_have_no_quota() {
+    let mut simulation = Simulation::new(&[rated(2.0)], 0, 1).unwrap();
+    let names = ["alice", "bob"].map(String::from);
+    for (principal, name) in (0..).zip(&names) {
+        for producer_id in [1, 2, 3, 1] {
+            simulation.event(&Event { time_ms: 0, principal, producer_id, is_held: false }, name);
+        }
+    }
+    let outcome = &simulation.finish(&names)[0];
+    assert_eq!((outcome.admitted, outcome.throttled, outcome.known), (5, 1, 2));
+}
+
+#[test]
 fn times_may_go_back_and_far_ahead() {
     let uses = [(50, 0, 1), (10, 0, 1), (u64::MAX, 0, 1), (0, 0, 1), (u64::MAX, 0, 2)];
     let outcome = outcome(&rated(5.0), uses);
