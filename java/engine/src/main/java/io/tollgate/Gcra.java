@@ -10,8 +10,8 @@ import java.lang.ref.Reference;
  * <p>A bucket keeps its rate only if its capacity covers a step of the caller's clock. With a
  * capacity of 1 and steps of 4 ms, as few as 250 charges may pass per second.
  *
- * <p>Times are milliseconds from any origin. A time before the first one counts as the first one,
- * and a negative one throws. Closing works as in {@link Tollgate}.
+ * <p>Times are milliseconds from any origin. The bucket follows a clock that is set back.
+ * A negative time throws. Closing works as in {@link Tollgate}.
  */
 public final class Gcra extends NativeObject {
     private Gcra(long handle) {

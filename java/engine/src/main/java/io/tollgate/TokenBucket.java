@@ -13,8 +13,8 @@ import java.lang.ref.Reference;
  * bucket.tokens(0);         // -60.0
  * }</pre>
  *
- * <p>Times are milliseconds from any origin. A time before the first one counts as the first one,
- * and a negative one throws. A negative amount gives tokens back, up to the capacity, and NaN
+ * <p>Times are milliseconds from any origin. The bucket follows a clock that is set back.
+ * A negative time throws. A negative amount gives tokens back, up to the capacity, and NaN
  * counts as 0. Closing works as in {@link Tollgate}.
  */
 public final class TokenBucket extends NativeObject {

@@ -349,7 +349,8 @@ public final class Tollgate extends NativeObject {
 
     /**
      * Gives a principal a quota of its own, from the next call on. Tokens above the new capacity
-     * are lost.
+     * are lost. With a limit of its own, a principal keeps its place until the limit is cleared,
+     * and does not count towards {@link TollgateConfig.Builder#maxPrincipals}.
      *
      * @param perHour new IDs per hour, above 0
      * @param burst from 0 (spaced evenly) to 1 (a window's worth at once)

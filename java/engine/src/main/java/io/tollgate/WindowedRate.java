@@ -13,8 +13,8 @@ import java.util.Objects;
  * double perSecond = rate.perSecond(nowMs);
  * }</pre>
  *
- * <p>Times are milliseconds from any origin. A time before the start of the newest sample counts as
- * that start, and a negative one throws. Closing works as in {@link Tollgate}.
+ * <p>Times are milliseconds from any origin. The rate follows a clock that is set back. A
+ * negative time throws. Closing works as in {@link Tollgate}.
  */
 public final class WindowedRate extends NativeObject {
     /** When a sample starts, and how long it counts. The native side has the same order. */
