@@ -96,6 +96,8 @@ static void key_limits(const tollgate_engine *engine, const tollgate_principal *
     uint64_t number;
     SUCCEEDS(tollgate_set_key_limit(engine, NAME("alice"), 100, now));
     SUCCEEDS(tollgate_read_key_limit(engine, alice, &number));
+    (void)tollgate_has_own_key_limit(engine, alice);
+    (void)tollgate_has_own_quota(engine, alice);
     const uint64_t key = tollgate_key_of(engine, NAME("a key that is new"));
     CHECK(exported_kind(tollgate_track(engine, alice, key, now)) == TOLLGATE_KIND_THROTTLED);
     CHECK(tollgate_refusal(engine, alice, NULL, key, now) == TOLLGATE_REASON_KEY_LIMIT);
@@ -156,6 +158,8 @@ static void fill_the_memory(const tollgate_engine *engine, const tollgate_princi
     }
     SUCCEEDS(tollgate_read_totals(engine, now, &totals));
     CHECK(totals.evicted_layers > 0);
+    /* With a quota of his own, no sweep would drop Bob. */
+    SUCCEEDS(tollgate_clear_quota(engine, NAME("bob"), now));
 }
 
 /* Under a key limit, pages grow and split until the memory is full. */

@@ -209,7 +209,7 @@ void a_filter_from_rust_has_the_same_keys() {
 
 void a_limiter_tells_new_keys_and_lists_its_tenants() {
     const KeyLimiter limiter = *KeyLimiter::try_make(one_key().max_tenants(3));
-    const std::string hashed(65, 'x');
+    const std::string hashed(1025, 'x');
     CHECK(limiter.insert("alice", 1).is_new && limiter.insert(7, 1).is_new && limiter.insert(hashed, 1).is_new);
     const auto [verdict, is_new] = limiter.insert("alice", 1);
     CHECK(verdict && !is_new && !limiter.insert("alice", 2).verdict);
@@ -235,6 +235,7 @@ void throwing_forms_do_the_same(const std::string& path) {
     limiter.set_key_limit("bob", 9);
     limiter.set_quota("bob", {5.0, 1.0});
     CHECK(limiter.remaining("bob") == 5 && limiter.usage("bob").key_limit == 9);
+    CHECK(limiter.usage("bob").has_own_quota && !limiter.usage("alice").has_own_key_limit);
     limiter.set_unlimited("bob");
     CHECK(limiter.remaining("bob") == 9);
     limiter.set_default_quota({3.0, 1.0});

@@ -14,7 +14,7 @@ fn scraped_page(name: &str) -> String {
     let url = said.next().unwrap();
     let mut input = service.0.stdin.take().unwrap();
     for tenant in
-        [&br#"a"} 1 evil{b="c"#[..], br"back\", br"\n", b"", b"\r\x1b#", b"zo\xc3\xab\xff", &[b'x'; 65]]
+        [&br#"a"} 1 evil{b="c"#[..], br"back\", br"\n", b"", b"\r\x1b#", b"zo\xc3\xab\xff", &[b'x'; 1025]]
     {
         input.write_all(&[tenant, b"\tkey\r\n"].concat()).unwrap();
     }

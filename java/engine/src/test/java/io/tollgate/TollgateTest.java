@@ -35,6 +35,21 @@ class TollgateTest {
     }
 
     @Test
+    void a_restored_engine_lists_the_principals_with_their_own_limits() throws Exception {
+        TollgateConfig config = TollgateConfig.builder().build();
+        try (Tollgate saved = Tollgate.create(config)) {
+            saved.setKeyLimit("alice", 3, 0);
+            try (Tollgate engine =
+                    Tollgate.restore(config, saved.snapshot(0), 0).engine()) {
+                Principal alice = engine.intern(engine.principals()[0], 0);
+                assertEquals(3, engine.keyLimit(alice));
+                assertTrue(engine.hasOwnKeyLimit(alice));
+                assertFalse(engine.hasOwnQuota(alice));
+            }
+        }
+    }
+
+    @Test
     void admitted_once_then_known_and_throttled_beyond_the_quota() {
         try (Tollgate gate = limited(2)) {
             Principal alice = gate.intern("alice", 0);
