@@ -199,18 +199,20 @@ fn a_quota_set_before_a_name_is_found_holds() {
     });
 }
 
+/// Only its own quota has kept the principal, so the clearing may drop it.
 #[test]
-fn a_quota_cleared_while_its_name_is_interned_is_gone() {
-    explore(3, || {
-        let engine = engine(config(1).default_quota(quota(4)));
+fn a_key_stays_while_the_last_own_limit_is_cleared() {
+    explore(2, || {
+        let engine = engine(config(2).default_quota(quota(4)));
         engine.set_quota("alice", quota(2), 0).unwrap();
         race(
             &engine,
             [
-                Box::new(|engine| _ = place(engine, "alice", 0)),
+                Box::new(|engine| assert_eq!(track(engine, "alice", 7, 0), Admitted)),
                 Box::new(|engine| engine.clear_quota("alice", 0)),
             ],
         );
+        assert_eq!(track(&engine, "alice", 7, 0), Known);
         assert_eq!(stats(&engine, "alice", 0).quota_per_hour, quota(4).unwrap().rate_per_hour());
     });
 }
