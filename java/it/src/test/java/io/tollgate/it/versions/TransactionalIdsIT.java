@@ -1,6 +1,7 @@
 package io.tollgate.it.versions;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.BesideOtherClasses;
@@ -8,6 +9,7 @@ import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.broker.SaslUsers;
 import io.tollgate.it.client.BatchSender;
 import io.tollgate.it.client.Producers;
@@ -117,17 +119,24 @@ class TransactionalIdsIT {
             assertEquals(
                     Errors.UNKNOWN_TOPIC_OR_PARTITION,
                     transaction.add("nowhere", 0).error());
-            assertEquals(0, Guarded.of(broker, "denied", "Admitted"));
+            assertHasNoPlace("denied");
 
             broker.createTopic("somewhere", 1);
             assertEquals(
                     Errors.UNKNOWN_TOPIC_OR_PARTITION,
                     transaction.add("somewhere", 1).error());
-            assertEquals(0, Guarded.of(broker, "denied", "Admitted"));
+            assertHasNoPlace("denied");
             assertEquals(Errors.NONE, transaction.add("somewhere", 0).error());
             assertEquals(1, Guarded.of(broker, "denied", "Admitted"));
         }
         assertEquals("none", broker.attribute(Guarded.TOTALS, "PartsOffNames"));
+    }
+
+    /** A user gets a place in the engine, and an MBean, only with its first producer ID. */
+    private static void assertHasNoPlace(String user) throws Exception {
+        try (Jmx jmx = broker.openJmx()) {
+            assertFalse(jmx.has(Guarded.TOTALS + ",user=" + user));
+        }
     }
 
     private static boolean hasTwoPhaseCommit() {
