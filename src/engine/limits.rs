@@ -202,7 +202,7 @@ impl Engine {
     /// Returns the key limit that applies to a principal, or `None` if it has no limit.
     #[must_use]
     pub fn key_limit(&self, principal: &Principal) -> Option<u64> {
-        #[expect(clippy::redundant_closure_for_method_calls, reason = "the method has one lifetime")]
+        #[expect(clippy::redundant_closure_for_method_calls, reason = "lifetimes differ")]
         self.read(principal, 0, |state| state.key_limit())
     }
 
@@ -215,6 +215,7 @@ impl Engine {
         now_ms: u64,
     ) -> Result<(), ConfigError> {
         self.time.advance(now_ms);
+        // Count the principal first, so that racing threads cannot exceed the maximum together.
         let is_counted = self.limits.count_own(self.config.max_principals());
         // Returns whether the principal had own limits before, or `None` for a stale handle.
         let set = |id| {
@@ -226,6 +227,7 @@ impl Engine {
                 Some(before.any())
             })
         };
+        // `had_own` is `None` if the name has no principal, and has not got one.
         let had_own = loop {
             let id = if is_counted {
                 self.retry_with_sweep(|| self.add(name, limits).ok_or(())).ok()
@@ -233,14 +235,22 @@ impl Engine {
                 self.registry.find(name.text)
             };
             match id.map(set) {
+                // A sweep has dropped the principal meanwhile, so try again.
                 Some(None) => {}
                 had_own => break had_own.flatten(),
             }
         };
-        if is_counted && had_own != Some(false) {
-            self.limits.uncount_own();
+        match had_own {
+            // The principal has got its first own limit, so the count stays.
+            Some(false) if is_counted => Ok(()),
+            _ => {
+                if is_counted {
+                    self.limits.uncount_own();
+                }
+                // A principal that had own limits before was counted then, and needs no room.
+                (had_own == Some(true)).then_some(()).ok_or_else(|| self.too_many_names())
+            }
         }
-        had_own.filter(|&had_own| had_own || is_counted).map(drop).ok_or_else(|| self.too_many_names())
     }
 
     /// Replaces a name's own limits by the result of `clear`. If none is left and the principal is
@@ -308,8 +318,9 @@ impl Engine {
     /// other thread can see yet.
     pub(super) fn set_limits(&self, next: &mut PrincipalValue, own: OwnLimits, window: Window) {
         let quota = own.quota.unwrap_or_else(|| self.limits.default_quota.load().as_deref().copied());
-        // A principal without keys could have been dropped and created again, so it gets the tokens
-        // of a new one. So does an exempt one, whose old limiter a restore may have renewed.
+        // If the last quota has refilled, two kinds of principal start the next one with its whole
+        // burst: one without active keys, and one without a quota. A sweep or a restore may replace
+        // their limiter by a new one at any time, and no answer may depend on whether it has.
         if next.keys.live_count(window) == 0 || next.quota_state.quota().is_none() {
             next.quota_state.renew_if_full(window.now_ms);
         }
