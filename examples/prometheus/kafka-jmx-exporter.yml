@@ -221,7 +221,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapLimitPercent:'
     name: tollgate_heap_limit_percent
     type: GAUGE
-    help: "How close the broker is to forgetting or refusing producers, which begins at 100. Packing alone leaves it low. Mode observe packs nothing, so entries do not count there."
+    help: "How close the broker is to refusing producers, which begins at 100. It counts only state that cannot leave the heap, so a leak of entries hardly moves it. In mode observe, entries do not count at all."
   - pattern: '^kafka.server<type=ProducerIds><>HeapBudgetBytes:'
     name: tollgate_heap_budget_bytes
     type: GAUGE
@@ -229,7 +229,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapUsedBytes:'
     name: tollgate_heap_used_bytes
     type: GAUGE
-    help: "Producer state as the budget counts it: entries, packed or not, transactions, verifications and transactional IDs."
+    help: "Heap used by producer state: entries that are not on disk, transactions, verifications and transactional IDs."
   - pattern: '^kafka.server<type=ProducerIds><>UnpackedBytes:'
     name: tollgate_unpacked_bytes
     type: GAUGE
@@ -249,43 +249,55 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>PackedEntries:'
     name: tollgate_packed_entries
     type: GAUGE
-    help: "Entries of producers that are packed. Kafka still finds each of them."
+    help: "Entries of producers that are packed, in the heap or on disk. Kafka still finds each of them."
   - pattern: '^kafka.server<type=ProducerIds><>PackedBytes:'
     name: tollgate_packed_bytes
     type: GAUGE
-    help: "Heap used by packed entries. Above the heap budget, idle ones are forgotten."
+    help: "Heap used by packed entries, and by the index of those on disk."
   - pattern: '^kafka.server<type=ProducerIds><>Unpacked:'
     name: tollgate_unpacked_entries_total
     type: COUNTER
     help: "Times that Kafka looked up a packed entry."
+  - pattern: '^kafka.server<type=ProducerIds><>StoredEntries:'
+    name: tollgate_stored_entries
+    type: GAUGE
+    help: "Packed entries that are on disk, in the store. Kafka still finds each of them."
+  - pattern: '^kafka.server<type=ProducerIds><>StoreBytes:'
+    name: tollgate_store_bytes
+    type: GAUGE
+    help: "The size of the store's open files in the log directories."
+  - pattern: '^kafka.server<type=ProducerIds><>StoreWrittenBytes:'
+    name: tollgate_store_written_bytes_total
+    type: COUNTER
+    help: "Bytes written to the store."
+  - pattern: '^kafka.server<type=ProducerIds><>StoreBlocked:'
+    name: tollgate_store_blocked
+    type: GAUGE
+    help: "1 if a write to the store has failed or found too little free space within the last minute, and none has worked on that disk since."
+  - pattern: '^kafka.server<type=ProducerIds><>PackedFileBytes:'
+    name: tollgate_packed_file_bytes
+    type: GAUGE
+    help: "The size of the OFFSET.tollgate files, which hold the packed entries of Kafka's snapshots. A file that the store reads from also counts in StoreBytes."
   - pattern: '^kafka.server<type=ProducerIds><>HeapStep:'
     name: tollgate_heap_step
     type: GAUGE
-    help: "The most severe action under way. 0: none, or only packing. 1: idle producers are forgotten. 2: new ones are refused. 3: active ones are forgotten. Mode pack shows what enforce would do. Mode observe never shows 1 or 3."
+    help: "2 while new producers are refused for the heap, and otherwise 0. Mode pack shows what enforce would do. Mode observe does so too, but not for entries."
   - pattern: '^kafka.server<type=ProducerIds><>HeapStepTaken:'
     name: tollgate_heap_step_taken
     type: GAUGE
-    help: "Like HeapStep, but in each mode only what the agent has really done within the idle time. That includes entries that it forgot at startup."
+    help: "Like HeapStep, but in each mode only what the agent has really done within the last 15 minutes."
   - pattern: '^kafka.server<type=ProducerIds><>HeapNextStep:'
     name: tollgate_heap_next_step
     type: GAUGE
-    help: "The next HeapStep that the forecast expects: 1 or 2. 0 if it expects neither."
+    help: "2 if the forecast expects refusals, and otherwise 0."
   - pattern: '^kafka.server<type=ProducerIds><>HeapNextStepSeconds:'
     name: tollgate_heap_next_step_seconds
     type: GAUGE
-    help: "The time until HeapNextStep is reached. -1 without a forecast, so check HeapLimitPercent too. 0 once HeapStep is 2 or more."
+    help: "The time until refusals begin. -1 without a forecast, so check HeapLimitPercent too. 0 while HeapStep is 2."
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER
-    help: "Entries that were evicted to protect the heap."
-  - pattern: '^kafka.server<type=ProducerIds><>ForgottenEarly:'
-    name: tollgate_forgotten_early_entries_total
-    type: COUNTER
-    help: "Evicted entries that had been used or loaded within producer.id.quota.min.idle.ms. It omits those with older record timestamps from before their replica joined the ISR."
-  - pattern: '^kafka.server<type=ProducerIds><>ForgottenIdleSeconds:'
-    name: tollgate_forgotten_idle_seconds
-    type: GAUGE
-    help: "The shortest idle time among the entries of the latest eviction. -1 before the first."
+    help: "Packed entries that could not be loaded, because their snapshot is from the remote tier, or the agent cannot pack on this Kafka version."
   - pattern: '^kafka.server<type=ProducerIds><>RemovalIdleSeconds:'
     name: tollgate_removal_idle_seconds
     type: GAUGE
