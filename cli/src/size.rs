@@ -5,7 +5,7 @@ use clap::Args;
 use serde::Serialize;
 use tollgate::{Config, FilterSize, Quota};
 
-use crate::budget::{Budget, Demand, Outlook, Settings, Thresholds, Verdict, MIN_IDLE_MS};
+use crate::budget::{Budget, Outlook, Settings, Thresholds, Verdict};
 use crate::key_limit::Needs;
 use crate::options::{heap, milliseconds, rate, refused};
 use crate::output;
@@ -37,8 +37,8 @@ pub struct Arguments {
     /// Quota: new producer IDs per hour for each user (producer_ids_rate)
     #[arg(long, required_unless_present_any = ["heap", "keys"], value_parser = rate)]
     rate: Option<f64>,
-    /// The broker's heap as in -Xmx, such as 6G, to see from which size the agent packs, forgets or
-    /// refuses producers
+    /// The broker's heap as in -Xmx, such as 6G, to see from which size the agent packs entries and
+    /// moves them to disk
     #[arg(long, value_name = "SIZE", allow_hyphen_values = true, value_parser = heap)]
     heap: Option<u64>,
     /// Longest time that a producer ID is remembered after its last use
@@ -165,21 +165,13 @@ impl Costs {
         }
     }
 
-    /// The entries if all principals use up their quota at a steady rate.
-    fn demand(&self, budget: &Budget) -> Demand {
-        let Load { active, principals, partitions, leaders, expiration_ms } = self.load;
-        let entries_per_id = principals as f64 * partitions as f64;
-        let long_lived = active as f64 * entries_per_id;
-        let per_ms = self.rate_per_hour * leaders as f64 * entries_per_id / HOUR_MS;
-        let added = per_ms * MIN_IDLE_MS as f64;
-        Demand {
-            entries: self.broker_entries.round() as u64,
-            in_use: (long_lived + added).min(self.broker_entries) as u64,
-            added: added.round() as u64,
-            burst: (2.0 * self.burst_pids * leaders as f64 * entries_per_id) as u64,
-            fitting_idle_ms: (((budget.budget_entries as f64 - long_lived) / per_ms) as u64)
-                .min(expiration_ms),
-        }
+    /// What the agent does if all principals use up their quota.
+    fn verdict(&self, budget: &Budget) -> Verdict {
+        let Load { principals, partitions, leaders, .. } = self.load;
+        let entries_per_id = principals as f64 * partitions as f64 * leaders as f64;
+        let steady = (self.broker_entries - 2.0 * self.burst_pids * entries_per_id) as u64;
+        let per_hour = (self.rate_per_hour * entries_per_id).round() as u64;
+        Verdict::new(budget, self.broker_entries.round() as u64, steady, per_hour)
     }
 
     fn report(&self, report: &mut Report) {
@@ -279,8 +271,8 @@ pub fn run(arguments: &Arguments) -> Result<(), String> {
     }
     let costs = arguments.rate.map(|rate| costs(rate, arguments)).transpose()?;
     let agent = arguments.heap.map(|heap| {
-        let budget = Budget::new(heap, Settings::DEFAULT);
-        let verdict = costs.as_ref().map(|costs| Verdict::new(&budget, &costs.demand(&budget)));
+        let budget = Budget::new(heap, Settings::DEFAULT, 0);
+        let verdict = costs.as_ref().map(|costs| costs.verdict(&budget));
         Outlook {
             thresholds: Thresholds::new(budget, arguments.load.partitions),
             verdict: verdict.unwrap_or_default(),

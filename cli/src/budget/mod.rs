@@ -7,11 +7,8 @@ mod verdict;
 use serde::Serialize;
 
 pub use outlook::{switched_off, Outlook, Thresholds, ONLY_PACKS};
-pub use verdict::Verdict;
+pub use verdict::{disk_text, Verdict};
 
-/// The default of producer.id.quota.min.idle.ms.
-pub const MIN_IDLE_MS: u64 = 900_000;
-const LEAST_WINDOW_MS: u64 = 1_000;
 /// What the agent leaves to the broker's own work.
 const WORKING_BYTES: u64 = 48 << 20;
 /// From this heap on, the JVM has no compressed pointers.
@@ -20,13 +17,13 @@ pub const WIDE_POINTERS_FROM: u64 = 32 << 30;
 pub const PACKED_ENTRY_BYTES: u64 = 16;
 /// A smaller budget does not make Kafka's snapshots smaller.
 const LEAST_SHARE_FOR_SNAPSHOTS: f64 = 0.25;
-/// The last resort leaves at least this share of its threshold.
-const LEFT_BY_LAST_RESORT: f64 = 0.9;
-/// The packed entries keep the budget divided by this, however much state there is that can't go.
-const LEAST_PACKED_DIVISOR: u64 = 8;
+/// Entries that move to disk are there twice: in the store, and in the latest `*.tollgate` file.
+const DISK_ENTRY_BYTES: u64 = 2 * PACKED_ENTRY_BYTES;
+/// The store's index takes `EXTENT_INDEX_BYTES` of heap for each extent of this size on disk.
+const EXTENT_BYTES: u64 = 8_192;
+const EXTENT_INDEX_BYTES: u64 = 120;
 /// A kind of state that takes less than the budget divided by this is never refused.
 const SLACK_DIVISOR: u64 = 16;
-const HOUR_MS: f64 = 3_600_000.0;
 
 /// The broker's settings that the thresholds depend on.
 #[derive(Clone, Copy, Debug, Serialize)]
@@ -35,21 +32,10 @@ pub struct Settings {
     pub heap_share: f64,
     /// log.cleaner.dedupe.buffer.size
     pub cleaner_bytes: u64,
-    /// producer.id.quota.min.idle.ms
-    pub min_idle_ms: u64,
 }
 
 impl Settings {
-    pub const DEFAULT: Self = Self { heap_share: 0.25, cleaner_bytes: 128 << 20, min_idle_ms: MIN_IDLE_MS };
-
-    /// For how long a new entry takes room that can't be freed.
-    pub fn window_ms(self) -> u64 {
-        self.min_idle_ms.max(LEAST_WINDOW_MS)
-    }
-
-    fn per_hour(self, within_window: u64) -> u64 {
-        (within_window as f64 * HOUR_MS / self.window_ms() as f64) as u64
-    }
+    pub const DEFAULT: Self = Self { heap_share: 0.25, cleaner_bytes: 128 << 20 };
 }
 
 /// The agent counts each unpacked entry at its largest size.
@@ -83,24 +69,29 @@ pub fn cleaner_fits(heap_bytes: u64, cleaner_bytes: u64) -> bool {
     heap_bytes.saturating_sub(cleaner_bytes) >= WORKING_BYTES.min(cleaner_bytes)
 }
 
+/// The most packed bytes on disk whose index fits into so much heap.
+fn indexed_bytes(index_bytes: u64) -> u64 {
+    index_bytes.saturating_mul(EXTENT_BYTES) / EXTENT_INDEX_BYTES
+}
+
 /// The thresholds in bytes.
 struct Limits {
     budget: u64,
-    danger: u64,
-    last_resort: u64,
+    refusal: u64,
+    ceiling: u64,
 }
 
 impl Limits {
     fn new(heap_bytes: u64, settings: Settings) -> Self {
         let budget = (heap_bytes as f64 * settings.heap_share) as u64;
         let room = budget.max(heap_bytes.saturating_sub(settings.cleaner_bytes + WORKING_BYTES));
-        let danger = (2 * budget).min(budget.midpoint(room));
-        let last_resort = (budget * 5 / 2).min(danger + (room - danger) / 4).max(danger + budget / 4);
-        Self { budget, danger, last_resort }
+        let refusal = (2 * budget).min(budget.midpoint(room));
+        let ceiling = (budget * 5 / 2).min(refusal + (room - refusal) / 4).max(refusal + budget / 4);
+        Self { budget, refusal, ceiling }
     }
 }
 
-/// The thresholds of packing, and of the agent's three steps.
+/// The thresholds at which the agent packs entries, moves them to disk, and refuses clients.
 #[derive(Clone, Copy, Debug, Serialize)]
 #[expect(clippy::struct_field_names, reason = "they are the names in JSON")]
 pub struct Budget {
@@ -108,95 +99,98 @@ pub struct Budget {
     #[serde(flatten)]
     pub settings: Settings,
     pub budget_bytes: u64,
+    /// The limit on pinned state, which is the state that cannot leave the heap.
     pub refusal_bytes: u64,
-    last_resort_bytes: u64,
+    ceiling_bytes: u64,
     /// Unpacked entries that fill the budget.
     packing_entries: u64,
     packed_entry_bytes: u64,
-    /// Packed entries that fill the budget.
-    pub budget_entries: u64,
+    /// Entries on disk whose index alone reaches the refusal threshold.
     refusal_entries: u64,
-    last_resort_entries: u64,
-    absorbed_entries_per_hour: u64,
-    /// Entries up to which Kafka's own snapshots are whole, because a stock broker might hold them.
-    pub whole_snapshot_entries: u64,
-    /// Beyond that, the most that those snapshots hold after a clean stop, beside open
+    /// The most that Kafka's snapshots hold after a clean stop beyond the stock limit, beside open
     /// transactions.
     pub snapshot_entries: u64,
-    /// State that the agent can neither pack nor forget. The thresholds above leave it out.
+    /// Pinned state. The thresholds above leave it out, and those below count it.
     transactional_id_bytes: u64,
-    /// The packed bytes from which a flood of entries brings each step, beside that state.
-    packed_bytes_at_forgetting: u64,
+    /// Entries up to which Kafka's own snapshots are whole, because a stock broker might hold them.
+    pub whole_snapshot_entries: u64,
+    /// Above so many entries, packed ones move to disk.
+    pub store_entries: u64,
+    /// The packed bytes on disk whose index brings refusals of entries.
     packed_bytes_at_refusal: u64,
-    packed_bytes_at_last_resort: u64,
+    /// The packed entries that may always stay in the heap: normally half of the budget.
+    #[serde(skip)]
+    packed_part_entries: u64,
+    #[serde(skip)]
+    slack_bytes: u64,
 }
 
-/// The entries of a broker without the agent.
-pub struct Demand {
-    pub entries: u64,
-    /// Those that the agent may not forget, because they were used within [`Settings::window_ms`].
-    pub in_use: u64,
-    /// The most new ones within that time.
-    pub added: u64,
-    /// New ones that may come at once, on top of those.
-    pub burst: u64,
-    /// The idle time up to which the entries fit into the budget.
-    pub fitting_idle_ms: u64,
-}
-
-/// The highest step that the agent takes. Packing is no step, because it loses nothing.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+/// The highest step that the agent takes. Packing and moving to disk are no steps, because clients
+/// lose nothing by them.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Step {
-    #[default]
     None,
-    ForgetIdle,
     Refuse,
-    LastResort,
 }
 
 impl Budget {
-    pub fn new(broker_heap_bytes: u64, settings: Settings) -> Self {
-        let Limits { budget, danger, last_resort } = Limits::new(broker_heap_bytes, settings);
+    pub fn new(broker_heap_bytes: u64, settings: Settings, transactional_id_bytes: u64) -> Self {
+        let Limits { budget, refusal, ceiling } = Limits::new(broker_heap_bytes, settings);
         let heap_share = settings.heap_share.max(LEAST_SHARE_FOR_SNAPSHOTS);
         let for_snapshots = Limits::new(broker_heap_bytes, Settings { heap_share, ..settings });
+        let whole_snapshot_entries =
+            whole_snapshot_entries(broker_heap_bytes, settings, transactional_id_bytes);
+        let slack_bytes = (budget / SLACK_DIVISOR).max(1);
+        let until_refusal = refusal.saturating_sub(transactional_id_bytes);
+        let packed_part_entries = (budget.min(until_refusal) / 2).max(slack_bytes) / PACKED_ENTRY_BYTES;
         Self {
             broker_heap_bytes,
             settings,
             budget_bytes: budget,
-            refusal_bytes: danger,
-            last_resort_bytes: last_resort,
+            refusal_bytes: refusal,
+            ceiling_bytes: ceiling,
             packing_entries: budget / entry_bytes(broker_heap_bytes),
             packed_entry_bytes: PACKED_ENTRY_BYTES,
-            budget_entries: budget / PACKED_ENTRY_BYTES,
-            refusal_entries: danger / PACKED_ENTRY_BYTES,
-            last_resort_entries: last_resort / PACKED_ENTRY_BYTES,
-            absorbed_entries_per_hour: settings.per_hour(budget / PACKED_ENTRY_BYTES),
-            whole_snapshot_entries: whole_snapshot_entries(broker_heap_bytes, settings, 0),
-            snapshot_entries: for_snapshots.danger / entry_bytes(broker_heap_bytes),
-            transactional_id_bytes: 0,
-            packed_bytes_at_forgetting: budget,
-            packed_bytes_at_refusal: danger,
-            packed_bytes_at_last_resort: last_resort,
+            refusal_entries: indexed_bytes(refusal) / PACKED_ENTRY_BYTES,
+            snapshot_entries: for_snapshots.refusal / entry_bytes(broker_heap_bytes),
+            transactional_id_bytes,
+            whole_snapshot_entries,
+            store_entries: packed_part_entries.max(whole_snapshot_entries),
+            packed_bytes_at_refusal: indexed_bytes(until_refusal.max(slack_bytes)),
+            packed_part_entries,
+            slack_bytes,
         }
     }
 
     pub fn beside_transactional_ids(self, transactional_id_bytes: u64) -> Self {
-        let slack = self.budget_bytes / SLACK_DIVISOR;
-        let before_refusal = self.budget_bytes.max(self.refusal_bytes - slack);
-        Self {
-            transactional_id_bytes,
-            whole_snapshot_entries: whole_snapshot_entries(
-                self.broker_heap_bytes,
-                self.settings,
-                transactional_id_bytes,
-            ),
-            packed_bytes_at_forgetting: self
-                .packed_bytes(before_refusal, transactional_id_bytes)
-                .min(self.budget_bytes),
-            packed_bytes_at_refusal: self.refusal_bytes.saturating_sub(transactional_id_bytes).max(slack),
-            packed_bytes_at_last_resort: self.packed_bytes(self.last_resort_bytes, transactional_id_bytes),
-            ..self
+        Self::new(self.broker_heap_bytes, self.settings, transactional_id_bytes)
+    }
+
+    /// The heap of the store's index. It errs on the large side, as if all entries were on disk.
+    fn index_bytes(&self, entries: u64) -> u64 {
+        if entries > self.store_entries {
+            entries.saturating_mul(PACKED_ENTRY_BYTES * EXTENT_INDEX_BYTES) / EXTENT_BYTES
+        } else {
+            0
+        }
+    }
+
+    /// The heap that so many entries pin. Within the stock limit, none can move to disk.
+    fn pinned_bytes(&self, entries: u64) -> u64 {
+        if entries > self.packed_part_entries && entries <= self.whole_snapshot_entries {
+            entries * PACKED_ENTRY_BYTES
+        } else {
+            self.index_bytes(entries)
+        }
+    }
+
+    /// The disk that so many entries take in the agent's files, or 0 if none moves there.
+    pub fn disk_bytes(&self, entries: u64) -> u64 {
+        if entries > self.store_entries {
+            entries.saturating_mul(DISK_ENTRY_BYTES)
+        } else {
+            0
         }
     }
 
@@ -205,35 +199,15 @@ impl Budget {
         open * if self.broker_heap_bytes < WIDE_POINTERS_FROM { 600 } else { 720 }
     }
 
-    /// What the packed entries may take up to a threshold. State that can't go comes first.
-    fn packed_bytes(&self, threshold_bytes: u64, fixed_bytes: u64) -> u64 {
-        threshold_bytes.saturating_sub(fixed_bytes).max(self.budget_bytes / LEAST_PACKED_DIVISOR)
+    /// The heap that a start needs for so many entries, and for the `open` ones beside them.
+    pub fn start_bytes(&self, entries: u64, open: u64) -> u64 {
+        let in_budget = (entries * entry_bytes(self.broker_heap_bytes)).min(self.budget_bytes);
+        self.open_bytes(open) + self.index_bytes(entries) + in_budget
     }
 
-    /// The least and the most that a start keeps of so many entries without an open transaction.
-    pub fn kept_at_start(&self, entries: u64, open: u64) -> (u64, u64) {
-        let fixed_bytes = self.open_bytes(open) + self.transactional_id_bytes;
-        let most = self.packed_bytes(self.last_resort_bytes, fixed_bytes) / PACKED_ENTRY_BYTES;
-        if entries <= most {
-            return (entries, entries);
-        }
-        ((LEFT_BY_LAST_RESORT * most as f64) as u64, most)
-    }
-
-    /// The heap of those entries and the open ones, if the agent makes all the room that it can.
-    pub fn least_bytes(&self, entries: u64, open: u64) -> u64 {
-        self.open_bytes(open) + (entries * entry_bytes(self.broker_heap_bytes)).min(self.budget_bytes)
-    }
-
-    /// Their heap when the logs have loaded. The agent has seen no transactional ID by then.
-    pub fn loaded_bytes(&self, entries: u64, open: u64) -> u64 {
-        let (_, kept) = self.beside_transactional_ids(0).kept_at_start(entries, open);
-        self.least_bytes(entries, open).max(self.open_bytes(open) + kept * PACKED_ENTRY_BYTES)
-    }
-
-    /// Whether so many entries with an open transaction fit. They stay unpacked.
-    pub fn bears_open(&self, open: u64) -> bool {
-        self.open_bytes(open) <= self.last_resort_bytes
+    /// Whether the pinned part of [`Self::start_bytes`] fits.
+    pub fn bears(&self, entries: u64, open: u64) -> bool {
+        self.open_bytes(open) + self.index_bytes(entries) <= self.ceiling_bytes
     }
 
     /// The heap that all state can take without the agent. A broker that runs with a heap too small
@@ -249,34 +223,17 @@ impl Budget {
         self.budget_bytes.saturating_sub(self.transactional_id_bytes) / entry_bytes(self.broker_heap_bytes)
     }
 
-    pub fn entries_at_forgetting(&self) -> u64 {
-        self.packed_bytes_at_forgetting / PACKED_ENTRY_BYTES
+    /// Whether pinned state reaches the refusal threshold with so many entries.
+    fn is_at_refusal(&self, entries: u64) -> bool {
+        self.transactional_id_bytes + self.pinned_bytes(entries) >= self.refusal_bytes
     }
 
-    /// Transactional IDs get the room that the entries leave. Idle entries keep their budget.
-    pub fn refuses_transactional_ids(&self, demand: &Demand) -> bool {
-        let packed = demand.entries.min(demand.in_use.max(self.budget_entries));
-        self.transactional_id_bytes >= (self.budget_bytes / SLACK_DIVISOR).max(1)
-            && packed.saturating_mul(PACKED_ENTRY_BYTES)
-                >= self.refusal_bytes.saturating_sub(self.transactional_id_bytes)
+    pub fn refuses_entries(&self, entries: u64) -> bool {
+        self.is_at_refusal(entries) && self.pinned_bytes(entries) >= self.slack_bytes
     }
 
-    pub fn step(&self, demand: &Demand) -> Step {
-        let long_lived = demand.in_use.saturating_sub(demand.added);
-        // Once the entries in use are a danger, the agent bears only a fifth of its reserve.
-        let reserve = self.last_resort_entries - self.refusal_entries;
-        let refusal_entries = self.packed_bytes_at_refusal / PACKED_ENTRY_BYTES;
-        let last_resort_entries = self.packed_bytes_at_last_resort / PACKED_ENTRY_BYTES;
-        let is_refused = demand.in_use >= refusal_entries && demand.added > reserve / 5;
-        if is_refused && long_lived < last_resort_entries {
-            Step::Refuse
-        } else if demand.entries <= self.entries_at_forgetting() {
-            Step::None
-        } else if demand.in_use >= last_resort_entries {
-            Step::LastResort
-        } else {
-            Step::ForgetIdle
-        }
+    pub fn refuses_transactional_ids(&self, entries: u64) -> bool {
+        self.is_at_refusal(entries) && self.transactional_id_bytes >= self.slack_bytes
     }
 }
 
@@ -286,6 +243,11 @@ mod tests {
 
     const MIB: u64 = 1 << 20;
 
+    /// It has a budget of 256 MiB, refuses from 512 MiB, and has a stock limit of 976 MiB.
+    fn one_gib(transactional_id_mib: u64) -> Budget {
+        Budget::new(1_024 * MIB, Settings::DEFAULT, transactional_id_mib * MIB)
+    }
+
     #[test]
     fn the_cleaners_buffer_lowers_the_thresholds_of_a_small_heap() {
         for (heap, thresholds) in [
@@ -294,46 +256,51 @@ mod tests {
             (256, [64, 72, 88]),
             (128, [32, 32, 40]),
         ] {
-            let budget = Budget::new(heap * MIB, Settings::DEFAULT);
-            let entries = [budget.budget_entries, budget.refusal_entries, budget.last_resort_entries];
-            assert_eq!(entries, thresholds.map(|mib| mib * MIB / 16), "{heap} MiB");
+            let budget = Budget::new(heap * MIB, Settings::DEFAULT, 0);
+            let bytes = [budget.budget_bytes, budget.refusal_bytes, budget.ceiling_bytes];
+            assert_eq!(bytes, thresholds.map(|mib| mib * MIB), "{heap} MiB");
         }
     }
 
     #[test]
-    fn each_step_begins_at_its_threshold() {
-        let budget = Budget::new(1_024 * MIB, Settings::DEFAULT);
-        let (full, danger, last) =
-            (budget.budget_entries, budget.refusal_entries, budget.last_resort_entries);
-        for (entries, in_use, added, step) in [
-            (full, full, full, Step::None),
-            (full + 1, 0, 0, Step::ForgetIdle),
-            (9 * full, danger, full / 20, Step::ForgetIdle),
-            (9 * full, danger, full / 2, Step::Refuse),
-            (9 * full, danger - 1, full + 1, Step::ForgetIdle),
-            (9 * full, danger, full + 1, Step::Refuse),
-            (9 * full, 9 * full, 9 * full, Step::Refuse),
-            (9 * full, last - 1, 0, Step::ForgetIdle),
-            (9 * full, last, 0, Step::LastResort),
-            (9 * full, last + danger, danger, Step::LastResort),
+    fn entries_move_to_disk_beyond_their_part_and_beyond_the_stock_limit() {
+        for (id_mib, entries) in [
+            (0, 128 * MIB / 16),
+            (256, 128 * MIB / 16),
+            (384, 64 * MIB / 16),
+            (500, (976 - 500) * MIB / 264),
+            (900, 16 * MIB / 16),
         ] {
-            let demand = Demand { entries, in_use, added, burst: 0, fitting_idle_ms: 0 };
-            assert_eq!(budget.step(&demand), step, "{entries} entries, {in_use} in use, {added} added");
+            let disk_bytes = [entries, entries + 1].map(|it| one_gib(id_mib).disk_bytes(it));
+            assert_eq!(disk_bytes, [0, 32 * (entries + 1)], "{id_mib} MiB");
         }
     }
 
     #[test]
-    fn a_start_keeps_all_entries_below_the_last_resort() {
-        let budget = Budget::new(128 * MIB, Settings::DEFAULT);
-        assert_eq!(budget.kept_at_start(2_621_440, 0), (2_621_440, 2_621_440));
-        assert_eq!(budget.kept_at_start(2_621_441, 0), (2_359_296, 2_621_440));
+    fn only_pinned_state_brings_refusals() {
+        let full_index = one_gib(0).refusal_entries;
+        for (id_mib, entries, refuses_entries, refuses_ids) in [
+            (0, full_index, false, false),
+            (0, full_index + 1, true, false),
+            (256, full_index / 2, false, false),
+            (256, full_index / 2 + 1, true, true),
+            (511, 1_000_000, false, false),
+            (512, 0, false, true),
+            // These exceed their part, but are within the stock limit.
+            (500, 1_500_000, true, true),
+            (500, 2_000_000, false, false),
+        ] {
+            let budget = one_gib(id_mib);
+            let refuses = (budget.refuses_entries(entries), budget.refuses_transactional_ids(entries));
+            assert_eq!(refuses, (refuses_entries, refuses_ids), "{id_mib} MiB, {entries} entries");
+        }
     }
 
     #[test]
-    fn open_transactions_take_room_from_a_start_but_leave_an_eighth_of_a_budget() {
-        let budget = Budget::new(128 * MIB, Settings::DEFAULT);
-        assert_eq!(budget.kept_at_start(9_000_000, 1_600).1, 2_621_440 - 60_000);
-        assert_eq!(budget.kept_at_start(9_000_000, 90_000).1, budget.budget_entries / 8);
-        assert!(budget.bears_open(69_905) && !budget.bears_open(69_906));
+    fn only_open_transactions_and_the_index_limit_a_start() {
+        let budget = Budget::new(128 * MIB, Settings::DEFAULT, 0);
+        assert!(budget.bears(0, 69_905) && !budget.bears(0, 69_906));
+        assert!(budget.bears(100_000_000, 0) && !budget.bears(200_000_000, 0));
+        assert_eq!(budget.start_bytes(100_000_000, 10), 32 * MIB + 23_437_500 + 6_000);
     }
 }

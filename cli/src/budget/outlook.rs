@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::{entry_bytes, Budget, Settings, Verdict, PACKED_ENTRY_BYTES};
+use super::{entry_bytes, Budget, Settings, Verdict, DISK_ENTRY_BYTES, PACKED_ENTRY_BYTES};
 use crate::report::{Report, Table};
 use crate::text::{count, heap_size, thousands};
 
@@ -21,16 +21,15 @@ pub struct Thresholds {
     #[serde(flatten)]
     pub budget: Budget,
     partitions_per_id: u64,
-    absorbed_ids_per_hour: u64,
     /// What keeps the agent from bounding the heap, such as `producer.id.quota.mode=observe`.
     pub switched_off_by: Option<String>,
-    /// In mode `pack`, the steps only show what mode `enforce` would do.
+    /// In mode `pack`, the refusals only show what mode `enforce` would do.
     pub only_packs: bool,
 }
 
 pub const ONLY_PACKS: &str =
-    "With producer.id.quota.mode=pack in server.properties, a running agent only packs, so \
-    the state can outgrow the heap. Only mode enforce forgets or refuses producers.";
+    "With producer.id.quota.mode=pack in server.properties, a running agent refuses nobody, so \
+    transaction state can outgrow the heap. It still packs entries and moves them to disk.";
 
 /// Says that this `setting` switches the budget off.
 pub fn switched_off(setting: &str) -> String {
@@ -40,8 +39,7 @@ pub fn switched_off(setting: &str) -> String {
 impl Thresholds {
     /// Each producer ID writes to `partitions_per_id` partitions of the broker.
     pub fn new(budget: Budget, partitions_per_id: u64) -> Self {
-        let absorbed_ids_per_hour = budget.absorbed_entries_per_hour / partitions_per_id;
-        Self { budget, partitions_per_id, absorbed_ids_per_hour, switched_off_by: None, only_packs: false }
+        Self { budget, partitions_per_id, switched_off_by: None, only_packs: false }
     }
 
     pub fn in_mode(self, switched_off_by: Option<String>, only_packs: bool) -> Self {
@@ -60,10 +58,10 @@ impl Thresholds {
             report.paragraph(ONLY_PACKS.to_owned());
         }
         let entries = |entries| format!("{} entries", thousands(entries));
-        let absorbed = format!(
-            "{} new entries per hour: {} IDs in {} each",
-            thousands(budget.absorbed_entries_per_hour),
-            thousands(self.absorbed_ids_per_hour),
+        let stored = format!(
+            "{}: {} IDs in {} each",
+            entries(budget.store_entries),
+            thousands(budget.store_entries / self.partitions_per_id),
             count(self.partitions_per_id, "partition")
         );
         let mut table = Table::facts([
@@ -76,16 +74,18 @@ impl Thresholds {
                     entry_bytes(budget.broker_heap_bytes)
                 ),
             ),
+            ("moves entries to disk from", stored),
             (
-                "forgets idle producers from",
-                format!("{} of {PACKED_ENTRY_BYTES} bytes", entries(budget.budget_entries)),
+                "then needs on disk",
+                format!("{DISK_ENTRY_BYTES} bytes for each entry, and for a moment up to twice that"),
             ),
-            ("keeps to its budget up to", absorbed),
             (
-                "refuses new producers from",
-                format!("{} that it may not forget", entries(budget.refusal_entries)),
+                "refuses heavy clients from",
+                format!(
+                    "{} that cannot leave the heap, or a nearly full disk",
+                    heap_size(budget.refusal_bytes as f64)
+                ),
             ),
-            ("forgets active producers from", entries(budget.last_resort_entries)),
             ("keeps whole snapshots up to", entries(budget.whole_snapshot_entries)),
             (
                 "beyond that, leaves in them",
@@ -100,13 +100,13 @@ impl Thresholds {
             ]);
         }
         report.table(table);
-        if let Some(text) = worst_case.and_then(|it| it.text(budget)) {
+        if let Some(text) = worst_case.and_then(Verdict::text) {
             report.paragraph(text);
         }
         if budget.transactional_id_bytes > 0 && self.switched_off_by.is_none() {
             report.paragraph(format!(
-                "Transactional IDs take {}, and the agent can neither pack nor forget them. So it can act \
-                 earlier than the table says.",
+                "Transactional IDs take {}, and cannot leave the heap. So the agent can pack earlier than the \
+                 table says.",
                 heap_size(budget.transactional_id_bytes as f64)
             ));
         }
@@ -114,10 +114,10 @@ impl Thresholds {
             "{PACKED_ENTRY_BYTES} bytes are enough for most packed entries of producers that sent one batch. One \
              that keeps writing can take more than twice as much."
         ));
-        let Settings { heap_share, cleaner_bytes, min_idle_ms } = budget.settings;
+        let Settings { heap_share, cleaner_bytes } = budget.settings;
         report.paragraph(format!(
-            "This assumes producer.id.quota.heap.share={heap_share}, producer.id.quota.min.idle.ms={min_idle_ms}, \
-             and Kafka's log.cleaner.dedupe.buffer.size={cleaner_bytes}."
+            "This assumes producer.id.quota.heap.share={heap_share} and \
+              log.cleaner.dedupe.buffer.size={cleaner_bytes}."
         ));
         if budget.broker_heap_bytes / 2 <= cleaner_bytes {
             report.paragraph(

@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 
-use super::{Budget, Demand, Step};
-use crate::text::duration;
+use super::{Budget, Step};
+use crate::text::heap_size;
 
 /// The default stands for a load that is not known.
 #[derive(Default, Serialize)]
@@ -12,63 +12,47 @@ pub struct Verdict {
     pub new_entries_per_hour: Option<u64>,
     pub packs: Option<bool>,
     pub step: Option<Step>,
-    pub idle_kept_ms: Option<u64>,
+    /// Also `None` if the entries grow without end.
+    pub disk_bytes: Option<u64>,
     /// The steady load passes, but not the bursts of all principals at once.
     pub refuses_bursts: bool,
     pub refuses_transactional_ids: bool,
 }
 
+/// Says how much disk the entries need.
+pub fn disk_text(disk_bytes: u64) -> String {
+    let size = heap_size(disk_bytes as f64);
+    format!("At their peak, the entries need about {size} of disk, and for a moment up to twice that.")
+}
+
 impl Verdict {
-    pub fn new(budget: &Budget, demand: &Demand) -> Self {
-        let step = budget.step(demand);
-        let in_burst = Demand {
-            in_use: demand.in_use.saturating_add(demand.burst),
-            added: demand.added.saturating_add(demand.burst),
-            ..*demand
-        };
+    /// `steady_entries` are the `entries` without the bursts of all principals.
+    pub fn new(budget: &Budget, entries: u64, steady_entries: u64, new_entries_per_hour: u64) -> Self {
+        let refuses = budget.refuses_entries(steady_entries);
         Self {
-            entries: Some(demand.entries),
-            new_entries_per_hour: Some(budget.settings.per_hour(demand.added)),
-            packs: Some(demand.entries > budget.unpacked_entries()),
-            step: Some(step),
-            idle_kept_ms: match step {
-                Step::ForgetIdle => Some(demand.fitting_idle_ms.max(budget.settings.min_idle_ms)),
-                Step::Refuse => Some(budget.settings.min_idle_ms),
-                Step::None | Step::LastResort => None,
-            },
-            refuses_bursts: step == Step::ForgetIdle && budget.step(&in_burst) == Step::Refuse,
-            refuses_transactional_ids: budget.refuses_transactional_ids(demand),
+            entries: Some(entries),
+            new_entries_per_hour: Some(new_entries_per_hour),
+            packs: Some(entries > budget.unpacked_entries()),
+            step: Some(if refuses { Step::Refuse } else { Step::None }),
+            disk_bytes: Some(budget.disk_bytes(entries)),
+            refuses_bursts: !refuses && budget.refuses_entries(entries),
+            refuses_transactional_ids: false,
         }
     }
 
-    pub(super) fn text(&self, budget: &Budget) -> Option<String> {
-        let min_idle = duration(budget.settings.min_idle_ms);
-        Some(match self.step? {
-            Step::None if self.packs == Some(true) => {
-                "That is over the budget, so the agent packs producers. It forgets none, and refuses nobody.".to_owned()
-            }
-            Step::None => "That is within the budget: the agent changes nothing.".to_owned(),
-            Step::ForgetIdle => {
-                let whole_minutes_ms = self.idle_kept_ms.unwrap_or(0) / 60_000 * 60_000;
-                let is_too_fast = self.new_entries_per_hour > Some(budget.absorbed_entries_per_hour);
-                let refused = if is_too_fast {
-                    "new ones only if the heap is nearly full"
-                } else if self.refuses_bursts {
-                    "new ones only if many users use their burst at once"
-                } else {
-                    "nobody"
-                };
-                let kept = duration(whole_minutes_ms.max(budget.settings.min_idle_ms));
-                format!("That is over the budget even when packed: the agent keeps idle producers for about {kept}. It refuses {refused}.")
-            }
-            Step::Refuse => format!(
-                "That is too fast: the agent refuses new producers from the heaviest clients. It keeps \
-                 idle producers for {min_idle}."
-            ),
-            Step::LastResort => format!(
-                "That is too much for this heap: the agent also forgets producers that were used within {min_idle}. \
-                 Their retries can then write duplicates. Give the broker more heap."
-            ),
-        })
+    pub(super) fn text(&self) -> Option<String> {
+        if !self.packs? {
+            return Some("That is within the budget: the agent changes nothing.".to_owned());
+        }
+        let disk = match self.disk_bytes? {
+            0 => ".".to_owned(),
+            bytes => format!(" and moves them to disk. {}", disk_text(bytes)),
+        };
+        let refused = match self.step? {
+            Step::Refuse => "Their index is too large for this heap, so the agent refuses new producers from the heaviest clients.",
+            Step::None if self.refuses_bursts => "The agent refuses new producers only if many users use their burst at once.",
+            Step::None => "The agent refuses nobody.",
+        };
+        Some(format!("That is over the budget, so the agent packs entries{disk} {refused}"))
     }
 }

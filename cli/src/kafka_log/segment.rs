@@ -258,7 +258,7 @@ impl<S: Source> Segment<S> {
     }
 
     fn fresh_header(&mut self) -> io::Result<Option<BatchHeader>> {
-        self.file.forget();
+        self.file.discard_buffer();
         Ok(self.file.at(self.position, HEADER_BYTES)?.first_chunk().and_then(BatchHeader::parse))
     }
 

@@ -135,7 +135,7 @@ impl<S: Source> Buffered<S> {
     }
 
     /// The next read comes from the source.
-    pub fn forget(&mut self) {
+    pub fn discard_buffer(&mut self) {
         self.buffer.clear();
     }
 

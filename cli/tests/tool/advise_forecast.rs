@@ -178,8 +178,8 @@ fn a_new_transactional_id_for_each_event_is_a_leak_that_ends_in_refusals() {
 #[test]
 fn the_report_has_one_pace_and_one_verdict() {
     let text = Workload { rooms: 200.0, ..JOBS }.text("one", 30 * HOUR_MS + 30 * MINUTE_MS, "16m");
-    assert_eq!(text.matches("forget idle producers in about").count(), 1, "{text}");
-    assert!(!text.contains("forgets none") && !text.contains("new ones per hour"), "{text}");
+    assert_eq!(text.matches("move entries to disk in about").count(), 1, "{text}");
+    assert!(!text.contains("That is over the budget") && !text.contains("new ones per hour"), "{text}");
 }
 
 #[test]

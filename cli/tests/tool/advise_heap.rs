@@ -12,7 +12,7 @@ const AT_MS: i64 = 1_700_000_000_000;
 const MINUTE_MS: i64 = 60_000;
 /// With this share of the heap, as many packed entries fit as unpacked ones with the default.
 const SHARE: f64 = 0.25 * 16.0 / 440.0;
-/// With that share, the budget has 2,383 packed entries, and the last resort begins at 2,978.
+/// With that share, entries move to disk from 1,191.
 const SMALL: &str = "4m";
 
 /// The JSON and the text.
@@ -50,23 +50,19 @@ fn one_id_a_minute(id: i64) -> Batch {
 }
 
 fn verdict(answer: &Value) -> Value {
-    json!(["step", "idle_kept_ms", "new_entries_per_hour"].map(|field| &answer["agent"][field]))
+    json!(["step", "disk_bytes", "new_entries_per_hour"].map(|field| &answer["agent"][field]))
 }
 
 #[test]
 fn within_the_budget_nothing_changes() {
     let log = log("heap_within", one_id_a_minute);
     let (answer, text) = advise(&log, &["--heap", "6G"]);
-    assert_eq!(verdict(&answer), json!(["none", null, 600]));
-    assert_eq!(
-        answer["restart"]["with_agent"],
-        json!({"least_entries": 10_000, "most_entries": 10_000, "fits": true})
-    );
+    assert_eq!(verdict(&answer), json!(["none", 0, 600]));
+    assert_eq!(answer["restart"]["with_agent"], json!({"entries": 10_000, "fits": true}));
     for said in [
         "3,660,483 entries of 440 bytes",
-        "100,663,296 entries of 16 bytes",
-        "402,653,184 new entries per hour: 40,265,318 IDs in 10 partitions each",
-        "so it would pack none. It would forget and refuse nobody.",
+        "50,331,648 entries: 5,033,164 IDs in 10 partitions each",
+        "so it would pack none. It would refuse nobody.",
         "producer.id.quota.heap.share=0.25",
         "the broker starts and keeps all 10,000",
     ] {
@@ -84,76 +80,66 @@ fn within_the_budget_nothing_changes() {
 #[test]
 fn over_the_budget_all_producers_stay_packed() {
     let (answer, text) = advise(&log("heap_packs", one_id_a_minute), &["--heap", SMALL]);
-    assert_eq!((verdict(&answer), &answer["agent"]["packs"]), (json!(["none", null, 600]), &json!(true)));
-    assert_eq!(answer["restart"]["with_agent"]["least_entries"], 10_000);
+    assert_eq!((verdict(&answer), &answer["agent"]["packs"]), (json!(["none", 0, 600]), &json!(true)));
+    assert_eq!(answer["restart"]["with_agent"]["entries"], 10_000);
     assert!(
-        text.contains(
-            "it would pack entries already, which loses nothing. It would forget and refuse nobody."
-        ),
+        text.contains("it would pack entries already, which loses nothing. It would refuse nobody."),
         "{text}"
     );
 }
 
 #[test]
-fn over_the_budget_when_packed_idle_producers_stay_as_long_as_they_fit() {
+fn over_the_budget_when_packed_entries_move_to_disk() {
     let log = log("heap_over", one_id_a_minute);
     let page = directory("heap_over_page").join("report.html");
     let (answer, text) = advise_with_small_share(&log, &["--heap", SMALL, "--html", page.to_str().unwrap()]);
-    assert_eq!(verdict(&answer), json!(["forget_idle", 238 * MINUTE_MS, 600]));
-    assert_eq!(
-        answer["restart"]["with_agent"],
-        json!({"least_entries": 2_680, "most_entries": 2_978, "fits": true})
-    );
+    // At the peak, the broker keeps the IDs of 1,441 minutes.
+    assert_eq!(verdict(&answer), json!(["none", 32 * 14_410, 600]));
+    assert_eq!(answer["restart"]["with_agent"], json!({"entries": 10_000, "fits": true}));
     let page = fs::read_to_string(page).unwrap();
     for said in [
-        "It would refuse nobody. It would then keep idle producers for about 3h 58m.",
-        "It keeps 2,680 to 2,978 of 10,000",
+        "It would move entries to disk already. At their peak, the entries need about 450.31 KiB of disk",
+        "It would refuse nobody.",
+        "the broker starts and keeps all 10,000",
     ] {
         assert!(text.contains(said) && page.contains(said), "{said}: {text}");
     }
 }
 
-/// Spread over its clock hour, this flood would be slow enough.
+/// The index of this flood would outgrow the tiny budget if the flood went on.
 #[test]
-fn a_flood_of_a_few_minutes_is_refused_unless_it_is_over() {
+fn a_flood_of_a_few_minutes_keeps_its_pace_unless_it_is_over() {
     let flood = |until_ms: i64| log("heap_flood", |id| batch(id, 0, until_ms - (999 - id) * 100));
     let (answer, text) = advise_with_small_share(&flood(AT_MS), &["--heap", "8m"]);
-    assert_eq!(
-        json!([answer["agent"]["step"], answer["agent"]["idle_kept_ms"]]),
-        json!(["refuse", 15 * MINUTE_MS])
-    );
+    assert_eq!(answer["agent"]["step"], "refuse");
     // The tool counts by whole seconds, and the flood lasts for 100.
     assert!(answer["agent"]["new_entries_per_hour"].as_u64().unwrap().abs_diff(360_000) <= 3_600, "{answer}");
-    assert!(text.contains("It would refuse new producers from the heaviest clients already"), "{text}");
+    assert!(text.contains("It would refuse new producers from the heaviest clients in about"), "{text}");
 
     let over = flood(AT_MS - 58 * MINUTE_MS);
     let (answer, text) = advise_with_small_share(&over, &["--heap", "8m"]);
-    assert_eq!(answer["agent"]["step"], "forget_idle");
+    assert_eq!(answer["agent"]["step"], "none");
     assert!(text.contains("Leak: yes, in flood") && text.contains("times below are rough"), "{text}");
     assert!(!text.contains("early to tell"), "two verdicts: {text}");
     assert!(text.contains("(100.0 % of those old enough to tell)"), "{text}");
 }
 
 #[test]
-fn too_many_long_lived_producers_need_more_heap() {
+fn too_many_long_lived_producers_need_disk() {
     let (answer, text) =
         advise_with_small_share(&log("heap_active", |id| batch(id, 7, AT_MS)), &["--heap", SMALL]);
-    assert_eq!(verdict(&answer), json!(["last_resort", null, 0]));
-    assert!(text.contains("Give the broker more heap"), "{text}");
+    assert_eq!(verdict(&answer), json!(["none", 320_000, 0]));
+    assert!(text.contains("It would move entries to disk already"), "{text}");
 }
 
 #[test]
-fn at_a_start_the_agent_forgets_entries_with_future_times_but_no_open_transactions() {
+fn a_start_with_the_agent_has_room_for_entries_with_future_times_but_not_for_open_transactions() {
     let future = log("heap_future", |id| batch(id, 0, AT_MS * 1_000));
-    assert_eq!(
-        advise_with_small_share(&future, &["--heap", SMALL]).0["restart"]["with_agent"]["most_entries"],
-        2_978
-    );
+    let (answer, text) = advise_with_small_share(&future, &["--heap", SMALL]);
+    assert_eq!(answer["restart"]["with_agent"], json!({"entries": 10_000, "fits": true}));
+    assert!(answer["agent"]["disk_bytes"].is_null() && text.contains("more and more disk"), "{text}");
     let open = log("heap_open", |id| Batch { attributes: TRANSACTIONAL, ..batch(id, 0, AT_MS) });
     let (answer, text) = advise(&open, &[&open.without_cleaner(""), "--heap", SMALL]);
-    assert_eq!(
-        answer["restart"]["with_agent"],
-        json!({"least_entries": 10_000, "most_entries": 10_000, "fits": false})
-    );
+    assert_eq!(answer["restart"]["with_agent"], json!({"entries": 10_000, "fits": false}));
     assert!(text.contains("10,000 have an open transaction"), "{text}");
 }

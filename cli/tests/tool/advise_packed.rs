@@ -44,7 +44,7 @@ fn packed_entries_are_kept_but_only_a_start_with_the_agent_loads_them() {
     assert_eq!([&answer["agent"]["entries"], &answer["agent"]["packs"]], [&json!(1_010), &json!(true)]);
     let restart = &answer["restart"];
     assert_eq!(["entries", "packed_entries", "entries_read_at_once"].map(|it| &restart[it]), [10, 1_000, 10]);
-    assert_eq!(restart["with_agent"], json!({"least_entries": 1_010, "most_entries": 1_010, "fits": true}));
+    assert_eq!(restart["with_agent"], json!({"entries": 1_010, "fits": true}));
     let text = advice::text(&log, &arguments);
     for said in [
         "The agent has packed producers in 1 partition.",
@@ -53,6 +53,14 @@ fn packed_entries_are_kept_but_only_a_start_with_the_agent_loads_them() {
     ] {
         assert!(text.contains(said), "{said}: {text}");
     }
+}
+
+#[test]
+fn the_idle_file_of_an_older_agent_is_ignored() {
+    let (log, _) = flooded("packed_idle");
+    log.write("flood-0", "tollgate.idle", b"any content");
+    let answer = advice::json(&log, &AT);
+    assert_eq!((entries(&answer), &answer["findings"]), (json!([1_010, 10, 1_000]), &json!([])));
 }
 
 #[test]
@@ -84,11 +92,7 @@ fn a_start_with_the_agent_loads_packed_entries_in_any_mode() {
     for setting in ["mode=observe", "mode=off", "heap.share=0"] {
         fs::write(&file, format!("producer.id.quota.{setting}")).unwrap();
         let arguments = [&AT[..], &[file.to_str().unwrap(), "--heap", "1G"]].concat();
-        assert_eq!(
-            advice::json(&log, &arguments)["restart"]["with_agent"]["least_entries"],
-            1_010,
-            "{setting}"
-        );
+        assert_eq!(advice::json(&log, &arguments)["restart"]["with_agent"]["entries"], 1_010, "{setting}");
         let text = advice::text(&log, &arguments);
         assert!(text.contains("keeps all 1,010") && !text.contains("like one without it"), "{text}");
     }

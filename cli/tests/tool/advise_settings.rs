@@ -32,41 +32,33 @@ fn the_buffer_and_the_share_hold_for_the_agent_and_for_both_starts() {
     let (answer, reports) = advise("buffer", settings, "256m");
     let (agent, restart) = (&answer["agent"], &answer["restart"]);
     assert_eq!(
-        json!([agent["cleaner_bytes"], agent["budget_bytes"], agent["step"]]),
-        json!([2_097_152, 53_687, "forget_idle"])
+        json!([agent["cleaner_bytes"], agent["budget_bytes"], agent["store_entries"]]),
+        json!([2_097_152, 53_687, 1_677])
     );
-    assert_eq!(json!([restart["with_agent"]["most_entries"], restart["fits"]]), json!([8_388, true]));
+    assert_eq!(json!([restart["with_agent"]["entries"], restart["fits"]]), json!([10_000, true]));
     for report in reports {
         for said in
-            ["heap.share=0.0002,", "buffer.size=2097152.", "buffer.size is 2097152.", "to 8,388 of 10,000"]
+            ["heap.share=0.0002 ", "buffer.size=2097152.", "buffer.size is 2097152.", "keeps all 10,000"]
         {
             assert!(report.contains(said), "{said}: {report}");
         }
         assert!(!report.contains("134217728") && !report.contains("share=0.25"), "{report}");
     }
     let (by_default, _) = advise("buffer", "", "256m");
-    assert_eq!(json!([by_default["agent"]["step"], by_default["restart"]["fits"]]), json!(["none", false]));
+    assert_eq!(json!([by_default["agent"]["disk_bytes"], by_default["restart"]["fits"]]), json!([0, false]));
 }
 
 #[test]
-fn the_least_idle_time_decides_which_step_the_agent_takes() {
-    for (min_idle_ms, step, absorbed, said) in [
-        (0, "forget_idle", 12_078_000, "for about 5h 35m"),
-        (900_000, "forget_idle", 13_420, "for about 5h 35m"),
-        (43_200_000, "refuse", 279, "keep idle producers for about 12h."),
-    ] {
-        let settings =
-            format!("producer.id.quota.heap.share=0.0002\nproducer.id.quota.min.idle.ms={min_idle_ms}");
-        let (answer, reports) = advise("idle", &settings, "256m");
-        let agent = &answer["agent"];
-        assert_eq!(
-            json!([agent["min_idle_ms"], agent["step"], agent["absorbed_entries_per_hour"]]),
-            json!([min_idle_ms, step, absorbed])
-        );
-        for report in reports {
-            assert!(report.contains(&format!("min.idle.ms={min_idle_ms},")), "{report}");
-            assert!(report.contains(said), "{said}: {report}");
+fn the_idle_time_of_an_older_agent_is_ignored() {
+    let share = "producer.id.quota.heap.share=0.0002";
+    let (without, _) = advise("idle", share, "256m");
+    for value in ["0", "43200000", "1h", "${env:IDLE}"] {
+        let (answer, reports) =
+            advise("idle", &format!("{share}\nproducer.id.quota.min.idle.ms={value}"), "256m");
+        for part in ["agent", "forecast", "restart", "unknown_settings"] {
+            assert_eq!(answer[part], without[part], "{value}");
         }
+        assert!(reports.iter().all(|report| !report.contains("min.idle")), "{value}");
     }
 }
 
@@ -80,7 +72,10 @@ fn no_part_counts_on_a_budget_that_is_switched_off() {
     ] {
         let (answer, reports) = advise("off", &format!("{NO_CLEANER}\n{setting}"), "4m");
         let agent = &answer["agent"];
-        assert_eq!(json!([agent["switched_off_by"], agent["packs"]]), json!([named, false]));
+        assert_eq!(
+            json!([agent["switched_off_by"], agent["packs"], agent["disk_bytes"]]),
+            json!([named, false, 0])
+        );
         assert_eq!(answer["restart"]["with_agent"]["fits"], false, "{setting}");
         for report in reports {
             // In the summary, and for the agent, for a restart and for the quota.
@@ -107,7 +102,7 @@ fn no_part_counts_on_a_budget_that_is_switched_off() {
 }
 
 #[test]
-fn mode_pack_packs_and_starts_like_enforce_but_bounds_nothing() {
+fn mode_pack_packs_and_starts_like_enforce_but_refuses_nobody() {
     let (answer, reports) = advise("pack", &format!("{NO_CLEANER}\nproducer.id.quota.mode = Pack"), "4m");
     let agent = &answer["agent"];
     assert_eq!(
@@ -117,17 +112,16 @@ fn mode_pack_packs_and_starts_like_enforce_but_bounds_nothing() {
     assert_eq!(answer["restart"]["with_agent"]["fits"], true);
     for report in reports {
         // In the summary, for the agent and for the quota.
-        assert_eq!(report.matches("a running agent only packs").count(), 3, "{report}");
+        assert_eq!(report.matches("a running agent refuses nobody").count(), 3, "{report}");
     }
 }
 
 #[test]
-fn a_wrong_share_or_idle_time_leaves_the_heap_protected_by_the_default() {
-    for setting in ["producer.id.quota.heap.share=25", "producer.id.quota.min.idle.ms=1h"] {
-        let agent = advise("wrong", &format!("{NO_CLEANER}\n{setting}"), "4m").0["agent"].take();
-        let said = ["switched_off_by", "packs", "heap_share", "min_idle_ms"].map(|it| &agent[it]);
-        assert_eq!(json!(said), json!([null, true, 0.25, 900_000]), "{setting}");
-    }
+fn a_wrong_share_leaves_the_heap_protected_by_the_default() {
+    let agent =
+        advise("wrong", &format!("{NO_CLEANER}\nproducer.id.quota.heap.share=25"), "4m").0["agent"].take();
+    let said = ["switched_off_by", "packs", "heap_share"].map(|it| &agent[it]);
+    assert_eq!(json!(said), json!([null, true, 0.25]));
 }
 
 #[test]
@@ -157,13 +151,12 @@ fn a_value_from_a_config_provider_is_unknown_and_not_wrong() {
 
 #[test]
 fn the_page_begins_with_a_chart_of_the_state_and_the_thresholds_that_hold() {
-    for (settings, has_steps) in [("", true), ("producer.id.quota.mode=pack", false)] {
+    for (settings, refuses) in [("", true), ("producer.id.quota.mode=pack", false)] {
         let (_, [_, page]) = advise("chart", settings, "1G");
         let top = page.split_once("<h2>Summary").unwrap().0;
         assert_eq!(top.matches("<svg").count(), 1);
         assert!(top.contains("without the agent") && top.contains("the heap is full: 848.00 MiB"), "{top}");
-        for step in ["forgetting from: 256.00 MiB", "refusals from: 512.00 MiB"] {
-            assert_eq!(top.contains(step), has_steps, "{step}");
-        }
+        assert!(top.contains("move to disk from: 128.00 MiB"), "{top}");
+        assert_eq!(top.contains("refused from: 512.00 MiB"), refuses, "{top}");
     }
 }

@@ -52,7 +52,7 @@ fn the_report_begins_with_the_leak_the_heap_and_the_agent_and_ends_with_the_quot
             "Leak: yes, in clicks (12,001 new producer IDs in its busiest hour).",
             "Now: 12,001 producer IDs in 12,001 entries: 3.16 MiB unpacked. clicks has 100.0 % of them.",
             "That does not fill the heap of 512.00 MiB.",
-            "With the agent: it would pack entries in about 8h, which loses nothing. It would forget and refuse nobody.",
+            "With the agent: it would pack entries in about 8h, which loses nothing. It would refuse nobody.",
             "To see what a running agent does, use: java -jar tollgate-kafka-agent.jar status",
             "A restart: fits into the heap, with the agent or without.",
             "A quota: not needed.",
@@ -168,17 +168,17 @@ fn a_quiet_weekend_is_no_all_clear_if_friday_filled_the_heap() {
     let share = "producer.id.quota.heap.share=0.001";
     let answer = answer(&log, share);
     assert_eq!(json!([answer["total"]["entries"], answer["forecast"]["peak_entries"]]), json!([1, 4_802]));
-    assert_eq!(json!([answer["agent"]["packs"], answer["agent"]["step"]]), json!([true, "forget_idle"]));
+    assert_eq!(json!([answer["agent"]["packs"], answer["agent"]["disk_bytes"]]), json!([true, 32 * 4_802]));
     let text = summary(&log, &[&log.without_cleaner(share), "--heap", HEAP]);
     assert_says(
         &text,
         &[
             "1.26 MiB at 2023-11-15 06:13 UTC, would fill the heap",
-            "at least forget idle",
+            "need about 150.06 KiB of disk",
             "A quota: optional",
         ],
     );
-    assert!(!text.contains("nobody") && !text.contains("does not fill"), "{text}");
+    assert!(!text.contains("does not fill"), "{text}");
 }
 
 #[test]
@@ -233,27 +233,27 @@ fn the_timestamps_of_a_leak_decide_whether_it_fills_the_heap() {
 }
 
 #[test]
-fn each_step_of_the_agent_has_its_time() {
-    // The budget has 3,211 packed entries. Step 2 begins at twice that, and step 3 at 8,028.
+fn each_action_of_the_agent_has_its_time() {
+    // Entries move to disk from 1,605, and the index of 438,442 reaches the refusal threshold.
     let share = "producer.id.quota.heap.share=0.001";
     let minutes = |log: &LogDir| {
         let forecast = answer(log, share)["forecast"].take();
-        let times = ["packs_in_ms", "forgets_idle_in_ms", "refuses_in_ms", "forgets_active_in_ms"];
+        let times = ["packs_in_ms", "moves_to_disk_in_ms", "refuses_in_ms"];
         json!(times.map(|it| forecast[it].as_i64().map(|ms| ms / MINUTE_MS)))
     };
     let said = |log: &LogDir| summary(log, &[&log.without_cleaner(share), "--heap", HEAP]);
 
     let slow = log("slow", &leak(0, 20 * MINUTE_MS, 1_000));
-    assert_eq!(minutes(&slow), json!([0, 33, null, null]));
-    assert_says(&said(&slow), &["It would forget idle producers in about 34m. It would refuse nobody."]);
+    assert_eq!(minutes(&slow), json!([0, 6, null]));
+    assert_says(&said(&slow), &["It would move entries to disk in about 7m.", "It would refuse nobody."]);
 
     let fast = log("fast", &leak(0, 3 * MINUTE_MS, 100));
-    assert_eq!(minutes(&fast), json!([0, 2, 7, null]));
-    assert_says(&said(&fast), &["heaviest clients in about 8m."]);
+    assert_eq!(minutes(&fast), json!([0, 0, 731]));
+    assert_says(&said(&fast), &["heaviest clients in about 12h."]);
 
     let busy = log("busy", &(0..9_000).map(|id| batch(id, 7, START_MS)).collect::<Vec<_>>());
-    assert_eq!(minutes(&busy), json!([0, 0, null, 0]));
-    assert_says(&said(&busy), &["would be full already.", "It would forget active producers already."]);
+    assert_eq!(minutes(&busy), json!([0, 0, null]));
+    assert_says(&said(&busy), &["would be full already.", "It would move entries to disk already."]);
 }
 
 proptest! {

@@ -251,8 +251,9 @@ fn the_agent_counts_the_ids_as_state_that_cannot_go() {
     refuses
         .assert_says(&["Transactional IDs take 9.54 MiB", "It would refuse new transactional IDs already"]);
     assert!(!refuses.text.contains("refuse nobody"), "{}", refuses.text);
-    // The entries keep an eighth of a budget, and not two and a half.
-    assert_eq!(with_share(0.0001).answer["restart"]["with_agent"]["most_entries"], 838);
+    // The IDs leave the entries only a sixteenth of the budget, but a start keeps them all.
+    let tiny = with_share(0.0001).answer;
+    assert_eq!([&tiny["agent"]["store_entries"], &tiny["restart"]["with_agent"]["entries"]], [419, 10_000]);
 }
 
 #[test]

@@ -3,7 +3,6 @@
 use std::fs;
 
 use crate::common::broker::LogDir;
-use crate::common::transaction_log::{batch_of, State};
 use crate::common::{advice, directory};
 
 const VECTORS: &str = include_str!("../../../tests/vectors/heap.csv");
@@ -21,11 +20,6 @@ fn the_thresholds_are_those_of_the_agent() {
         let settings =
             format!("producer.id.quota.heap.share={share}\nlog.cleaner.dedupe.buffer.size={cleaner}\n");
         fs::write(&file, settings).unwrap();
-        // An ID with such a name takes 1,000 bytes.
-        let id_bytes: u64 =
-            row[names.iter().position(|name| *name == "transactional_id_bytes").unwrap()].parse().unwrap();
-        let ids = (0..id_bytes / 1_000).map(|n| batch_of(0, &[State::default().of(&format!("{n:0600}"))]));
-        log.segment("__transaction_state-0", 0, &ids.collect::<Vec<_>>());
         let answer = advice::json(&log, &[file.to_str().unwrap(), "--heap", heap]);
         let found: Vec<_> = names.iter().map(|name| answer["agent"][name].to_string()).collect();
         assert_eq!(found, row, "{names:?}");

@@ -92,11 +92,9 @@ fn a_heap_needs_no_quota() {
         serde_json::from_str(&stdout(run(&["--heap", "-Xmx6g", "--partitions", "50", "--json"]))).unwrap();
     let agent = &answer["agent"];
     assert_eq!(agent["budget_bytes"], 1_536 << 20);
-    assert_eq!(
-        [&agent["absorbed_entries_per_hour"], &agent["absorbed_ids_per_hour"]],
-        [402_653_184, 8_053_063]
-    );
-    assert_eq!([&agent["packing_entries"], &agent["budget_entries"]], [3_660_483, 100_663_296]);
+    assert_eq!([&agent["packing_entries"], &agent["store_entries"]], [3_660_483, 50_331_648]);
+    assert_eq!(agent["refusal_entries"], 13_743_895_347u64);
+    assert_eq!(agent["packed_bytes_at_refusal"], 219_902_325_555u64);
     assert!(
         agent["packs"].is_null() && agent["step"].is_null() && answer.get("rate_per_hour").is_none(),
         "{answer}"
@@ -112,18 +110,18 @@ fn a_heap_needs_no_quota() {
 fn the_worst_case_of_a_quota_is_compared_with_the_budget() {
     for (arguments, step, said) in [
         ("--rate 1000", "none", "the agent changes nothing"),
-        ("--rate 10000", "none", "the agent packs producers. It forgets none, and refuses nobody."),
-        ("--rate 275000", "forget_idle", "for about 7h 19m. It refuses nobody."),
-        ("--rate 275000 --active 1006500", "forget_idle", "for about 3h 39m. It refuses nobody."),
-        ("--rate 275000 --leaders 3", "forget_idle", "for about 2h 26m. It refuses nobody."),
+        ("--rate 10000", "none", "the agent packs entries. The agent refuses nobody."),
         (
-            "--rate 5500000",
-            "forget_idle",
-            "about 21m. It refuses new ones only if many users use their burst",
+            "--rate 275000",
+            "none",
+            "moves them to disk. At their peak, the entries need about 10.72 GiB of disk",
         ),
-        ("--rate 11000000", "forget_idle", "about 15m. It refuses new ones only if the heap is nearly full"),
-        ("--rate 16500000", "refuse", "the agent refuses new producers"),
-        ("--rate 1 --active 5500000", "last_resort", "Give the broker more heap"),
+        ("--rate 275000 --active 1006500", "none", "about 12.22 GiB of disk"),
+        ("--rate 275000 --leaders 3", "none", "about 32.17 GiB of disk"),
+        ("--rate 5500000", "none", "twice that. The agent refuses nobody."),
+        ("--rate 11000000", "none", "refuses new producers only if many users use their burst"),
+        ("--rate 16500000", "refuse", "Their index is too large for this heap"),
+        ("--rate 1 --active 5500000", "none", "twice that. The agent refuses nobody."),
         ("--rate 1e30 --principals 1000000", "refuse", "the agent refuses new producers"),
     ] {
         let mut arguments: Vec<&str> =
@@ -134,5 +132,7 @@ fn the_worst_case_of_a_quota_is_compared_with_the_budget() {
         let answer: serde_json::Value = serde_json::from_str(&stdout(run(&arguments))).unwrap();
         assert_eq!(answer["agent"]["step"], step, "{arguments:?}");
         assert_eq!(answer["agent"]["packs"], !said.contains("changes nothing"), "{arguments:?}");
+        assert_eq!(answer["agent"]["disk_bytes"] != 0, text.contains("moves them to disk"), "{arguments:?}");
+        assert_eq!(answer["agent"]["refuses_bursts"], said.contains("burst"), "{arguments:?}");
     }
 }

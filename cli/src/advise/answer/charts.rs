@@ -25,14 +25,18 @@ pub fn state(census: &Census<'_>, past: &Past<'_>, peak: Level) -> Chart {
     };
     let mut lines = vec![line("without the agent", |level| level.heap_bytes)];
     if census.budget_off.is_none() {
-        lines.push(line("packed", |level| level.entries * PACKED_ENTRY_BYTES + level.transactional_id_bytes));
+        lines.push(line("packed entries", |level| level.entries * PACKED_ENTRY_BYTES));
+        lines.push(line("transactional IDs", |level| level.transactional_id_bytes));
     }
     let mut limits = Vec::new();
     if let Some(budget) = past.budget {
         limits.push(("the heap is full".to_owned(), budget.bytes_for_state() as f64));
-        if census.budget_off.is_none() && !census.only_packs {
-            limits.push(("if packed, refusals from".to_owned(), budget.refusal_bytes as f64));
-            limits.push(("if packed, forgetting from".to_owned(), budget.budget_bytes as f64));
+        if census.budget_off.is_none() {
+            let store_bytes = budget.store_entries * PACKED_ENTRY_BYTES;
+            limits.push(("packed entries move to disk from".to_owned(), store_bytes as f64));
+            if !census.only_packs {
+                limits.push(("transactional IDs are refused from".to_owned(), budget.refusal_bytes as f64));
+            }
         }
     }
     Chart { unit: Unit::Heap, limits, ..Chart::over_time("Producer state that the log shows", lines) }

@@ -7,9 +7,9 @@ use crate::advise::forecast::{Forecast, TopTopic};
 use crate::advise::quota::Leak;
 use crate::advise::times::HOUR_MS;
 use crate::advise::STATUS;
-use crate::budget::{cleaner_fits, switched_off, Budget, Outlook, Step, ONLY_PACKS};
+use crate::budget::{cleaner_fits, disk_text, switched_off, Budget, Outlook, Step, ONLY_PACKS};
 use crate::report::Report;
-use crate::text::{about, count, duration, heap_size, number, share, thousands, time};
+use crate::text::{about, count, heap_size, number, share, thousands, time};
 
 /// Leaks that are named. The others are counted.
 const MOST_LEAKS: usize = 3;
@@ -25,10 +25,6 @@ fn when(in_ms: u64) -> String {
     } else {
         format!("in about {}", about(in_ms))
     }
-}
-
-fn in_minutes(ms: u64) -> String {
-    duration(if ms < 60_000 { ms } else { ms / 60_000 * 60_000 })
 }
 
 impl Answer {
@@ -179,35 +175,30 @@ impl Answer {
             }
             None => "the entries stay within its budget, so it would pack none.".to_owned(),
         }];
+        sentences.extend(
+            forecast.moves_to_disk_in_ms.map(|ms| format!("It would move entries to disk {}.", when(ms))),
+        );
+        match agent.verdict.disk_bytes {
+            Some(0) => {}
+            Some(bytes) => sentences.push(disk_text(bytes)),
+            None => {
+                sentences.push("The entries need more and more disk, because some never expire.".to_owned());
+            }
+        }
         if agent.thresholds.only_packs {
             sentences.push(ONLY_PACKS.to_owned());
         }
         for (in_ms, what) in [
-            (forecast.forgets_idle_in_ms, "forget idle producers"),
-            (forecast.refuses_entries_in_ms, "refuse new producers from the heaviest clients"),
-            (forecast.refuses_transactional_ids_in_ms, "refuse new transactional IDs"),
-            (forecast.forgets_active_in_ms, "forget active producers"),
+            (forecast.refuses_entries_in_ms, "new producers from the heaviest clients"),
+            (forecast.refuses_transactional_ids_in_ms, "new transactional IDs"),
         ] {
-            sentences.extend(in_ms.map(|in_ms| format!("It would {what} {}.", when(in_ms))));
+            sentences.extend(in_ms.map(|in_ms| format!("It would refuse {what} {}.", when(in_ms))));
         }
-        sentences.extend(match agent.verdict.step {
-            Some(Step::None) => Some("It would forget and refuse nobody.".to_owned()),
-            Some(Step::ForgetIdle) if forecast.forgets_idle_in_ms.is_none() => {
-                Some("At the past peak, it would at least forget idle producers.".to_owned())
-            }
-            Some(Step::Refuse) if forecast.refuses_in_ms.is_none() => {
-                Some("At the past peak, it would refuse new transactional IDs.".to_owned())
-            }
-            Some(Step::ForgetIdle) => Some("It would refuse nobody.".to_owned()),
-            Some(Step::LastResort) => Some("Give the broker more heap.".to_owned()),
-            Some(Step::Refuse) | None => None,
-        });
-        sentences.extend(
-            agent
-                .verdict
-                .idle_kept_ms
-                .map(|ms| format!("It would then keep idle producers for about {}.", in_minutes(ms))),
-        );
+        if agent.verdict.step == Some(Step::None) {
+            sentences.push("It would refuse nobody.".to_owned());
+        } else if forecast.refuses_in_ms.is_none() {
+            sentences.push("At the past peak, it would refuse the heaviest clients.".to_owned());
+        }
         sentences.join(" ")
     }
 

@@ -47,7 +47,7 @@ impl Growth<'_> {
         kept.saturating_add((self.added(ms - young_ms) as f64 * self.lasting_fraction()) as u64)
     }
 
-    pub fn used_within(&self, ms: u64) -> u64 {
+    fn used_within(&self, ms: u64) -> u64 {
         self.history.last_used.after(self.end_s - ms.div_ceil(1_000) as i64)
     }
 

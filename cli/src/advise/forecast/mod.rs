@@ -1,5 +1,6 @@
-//! When the heap is full without the agent, and when the agent takes which step, if new entries and
-//! new transactional IDs keep their pace. Each verdict of the report comes from here.
+//! When the heap is full without the agent, and when the agent packs, moves to disk and refuses, if
+//! new entries and new transactional IDs keep their pace. Each verdict of the report comes from
+//! here.
 
 mod growth;
 mod pace;
@@ -15,7 +16,7 @@ use crate::advise::census::Census;
 use crate::advise::restart::id_room::size_in;
 use crate::advise::scan::coordinator::Coordinator;
 use crate::advise::scan::id_table::ID_BYTES;
-use crate::budget::{Budget, Demand, Step, Verdict};
+use crate::budget::{Budget, Step, Verdict};
 use crate::size::entry_bytes;
 
 const MINUTE_MS: u64 = 60_000;
@@ -38,12 +39,11 @@ pub struct Forecast {
     pub is_too_short: bool,
     pub heap_full_in_ms: Option<u64>,
     pub packs_in_ms: Option<u64>,
-    pub forgets_idle_in_ms: Option<u64>,
+    pub moves_to_disk_in_ms: Option<u64>,
     /// The earlier of the next two.
     pub refuses_in_ms: Option<u64>,
     pub refuses_entries_in_ms: Option<u64>,
     pub refuses_transactional_ids_in_ms: Option<u64>,
-    pub forgets_active_in_ms: Option<u64>,
     /// If the entries keep growing: where the new producer IDs are.
     #[serde(skip)]
     pub growing_topic: Option<TopTopic>,
@@ -52,11 +52,9 @@ pub struct Forecast {
     /// The heap of `peak_entries`.
     #[serde(skip)]
     pub peak_entry_bytes: Option<f64>,
-    /// The highest step that the log's own levels would bring.
+    /// Whether the log's own levels would bring refusals.
     #[serde(skip)]
-    past_step: Step,
-    #[serde(skip)]
-    idle_kept_ms: Option<u64>,
+    is_past_refused: bool,
 }
 
 /// The topic that has most of some entries or producer IDs.
@@ -89,22 +87,9 @@ impl Future<'_> {
         size_in(self.budget.broker_heap_bytes, self.ids.at(ms))
     }
 
-    fn budget(&self, ms: u64) -> Budget {
-        self.budget.beside_transactional_ids(self.id_bytes(ms))
-    }
-
-    fn demand(&self, ms: u64) -> Demand {
-        let entries = self.entries.at(ms);
-        let window_ms = self.budget.settings.window_ms().min(self.entries.expiration_ms);
-        let added = self.entries.added(window_ms);
-        let rising = self.entries.used_within(window_ms).saturating_add(self.entries.added(ms));
-        let in_use =
-            rising.min(self.entries.history.long_lived(window_ms, self.entries.end_s) + added).min(entries);
-        Demand { entries, in_use, added, burst: 0, fitting_idle_ms: 0 }
-    }
-
-    fn time_of(&self, step: Step) -> Option<u64> {
-        first_time(|ms| self.budget(ms).step(&self.demand(ms)) == step)
+    /// When something first holds for the thresholds and the entries of that time.
+    fn time_of(&self, holds: fn(&Budget, u64) -> bool) -> Option<u64> {
+        first_time(|ms| holds(&self.budget.beside_transactional_ids(self.id_bytes(ms)), self.entries.at(ms)))
     }
 }
 
@@ -141,8 +126,8 @@ impl Forecast {
             forecast.heap_full_in_ms = first_time(|ms| bytes_of_entries(ms) + future.id_bytes(ms) > room);
             forecast.log_peak_fills_heap = Some(forecast.log_peak.heap_bytes > room);
             if census.budget_off.is_none() {
-                forecast.add_steps(&future);
-                forecast.past_step = levels.iter().map(|it| it.step(budget)).max().unwrap_or_default();
+                forecast.add_agent_times(&future);
+                forecast.is_past_refused = levels.iter().any(|it| it.is_refused(budget));
             }
             // An old leak grows little. It is still named if its kind of state does harm.
             match forecast.harm_in_ms() {
@@ -159,26 +144,22 @@ impl Forecast {
         forecast
     }
 
-    fn add_steps(&mut self, future: &Future<'_>) {
-        self.packs_in_ms = first_time(|ms| future.entries.at(ms) > future.budget(ms).unpacked_entries());
-        self.forgets_idle_in_ms =
-            first_time(|ms| future.entries.at(ms) > future.budget(ms).entries_at_forgetting());
-        self.refuses_entries_in_ms = future.time_of(Step::Refuse);
-        self.refuses_transactional_ids_in_ms =
-            first_time(|ms| future.budget(ms).refuses_transactional_ids(&future.demand(ms)));
+    fn add_agent_times(&mut self, future: &Future<'_>) {
+        self.packs_in_ms = future.time_of(|budget, entries| entries > budget.unpacked_entries());
+        self.moves_to_disk_in_ms = future.time_of(|budget, entries| entries > budget.store_entries);
+        self.refuses_entries_in_ms = future.time_of(Budget::refuses_entries);
+        self.refuses_transactional_ids_in_ms = future.time_of(Budget::refuses_transactional_ids);
         self.refuses_in_ms =
             self.refuses_entries_in_ms.into_iter().chain(self.refuses_transactional_ids_in_ms).min();
-        self.forgets_active_in_ms = future.time_of(Step::LastResort);
-        self.idle_kept_ms = self.idle_kept_ms(future);
     }
 
     fn harm_in_ms(&self) -> Option<u64> {
-        [self.heap_full_in_ms, self.forgets_idle_in_ms, self.refuses_in_ms].into_iter().flatten().min()
+        [self.heap_full_in_ms, self.refuses_in_ms].into_iter().flatten().min()
     }
 
     /// False without `--heap`.
     pub fn is_heap_safe(&self) -> bool {
-        self.harm_in_ms().is_none() && self.log_peak_fills_heap == Some(false) && self.past_step == Step::None
+        self.harm_in_ms().is_none() && self.log_peak_fills_heap == Some(false) && !self.is_past_refused
     }
 
     /// Goes by the growth alone, so it finds leaks that the quota cannot tell from normal load.
@@ -203,32 +184,23 @@ impl Forecast {
     }
 
     pub fn verdict(&self, census: &Census<'_>, budget: Budget) -> Verdict {
-        let times = [
-            (self.forgets_active_in_ms, Step::LastResort),
-            (self.refuses_in_ms, Step::Refuse),
-            (self.forgets_idle_in_ms, Step::ForgetIdle),
-        ];
-        let step = times.iter().find(|(in_ms, _)| in_ms.is_some()).map_or(Step::None, |(_, step)| *step);
+        let refuses = self.refuses_in_ms.is_some() || self.is_past_refused;
+        let beside_most_ids = budget.beside_transactional_ids(self.peak_transactional_id_bytes);
+        let disk_bytes = match census.budget_off {
+            Some(_) => Some(0),
+            None => self.peak_entries.map(|entries| beside_most_ids.disk_bytes(entries)),
+        };
         let at_peak = budget.beside_transactional_ids(self.log_peak.transactional_id_bytes);
         let is_peak_packed = self.log_peak.entries > at_peak.unpacked_entries();
         Verdict {
             entries: Some(census.entries),
             new_entries_per_hour: Some(self.new_entries_per_hour),
             packs: Some(self.packs_in_ms.is_some() || (census.budget_off.is_none() && is_peak_packed)),
-            step: Some(step.max(self.past_step)),
-            idle_kept_ms: self.idle_kept_ms,
+            step: Some(if refuses { Step::Refuse } else { Step::None }),
+            disk_bytes,
             refuses_bursts: false,
             refuses_transactional_ids: self.refuses_transactional_ids_in_ms == Some(0),
         }
-    }
-
-    /// `None` unless the agent forgets idle producers and no active ones.
-    fn idle_kept_ms(&self, Future { entries, budget, .. }: &Future<'_>) -> Option<u64> {
-        self.forgets_idle_in_ms.filter(|_| self.forgets_active_in_ms.is_none())?;
-        let room = budget.beside_transactional_ids(self.peak_transactional_id_bytes).entries_at_forgetting();
-        let filled_ms = first_time(|ms| entries.added(ms).max(entries.used_within(ms)) > room);
-        let whole_minutes_ms = filled_ms.unwrap_or(u64::MAX) / MINUTE_MS * MINUTE_MS;
-        Some(whole_minutes_ms.min(entries.expiration_ms).max(budget.settings.min_idle_ms))
     }
 }
 

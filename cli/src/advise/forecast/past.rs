@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::advise::restart::id_room::size_in;
 use crate::advise::scan::history::History;
-use crate::budget::{Budget, Demand, Step};
+use crate::budget::Budget;
 
 /// The state of a broker without the agent at one time.
 #[derive(Clone, Copy, Default, Serialize)]
@@ -44,14 +44,9 @@ impl Past<'_> {
 }
 
 impl Level {
-    /// The step that the agent would take at least, if all entries were idle.
-    pub fn step(&self, budget: Budget) -> Step {
+    /// Whether the agent would refuse a kind of state at this level.
+    pub fn is_refused(&self, budget: Budget) -> bool {
         let budget = budget.beside_transactional_ids(self.transactional_id_bytes);
-        let demand = Demand { entries: self.entries, in_use: 0, added: 0, burst: 0, fitting_idle_ms: 0 };
-        if budget.refuses_transactional_ids(&demand) {
-            Step::Refuse
-        } else {
-            budget.step(&demand)
-        }
+        budget.refuses_entries(self.entries) || budget.refuses_transactional_ids(self.entries)
     }
 }

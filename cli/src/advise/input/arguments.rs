@@ -41,8 +41,8 @@ pub struct Arguments {
     /// server.properties, or 24h]
     #[arg(long, value_parser = options::milliseconds)]
     pub expiration: Option<u64>,
-    /// The broker's heap as in -Xmx, such as 6G, to see from which size the agent packs, forgets or
-    /// refuses producers, and whether a restart fits, with the agent and without it
+    /// The broker's heap as in -Xmx, such as 6G, to see when the agent packs entries, moves them
+    /// to disk or refuses clients, and whether a restart fits, with the agent and without it
     #[arg(long, value_name = "SIZE", allow_hyphen_values = true, value_parser = options::heap)]
     pub heap: Option<u64>,
     /// Count the IDs that the broker still keeps at this time, such as 2026-11-30T18:00:00Z,

@@ -27,7 +27,7 @@ pub struct Broker {
     pub budget_settings: Settings,
     /// The setting that keeps the agent from bounding the heap.
     pub budget_off: Option<String>,
-    /// Whether the running agent takes none of the three steps.
+    /// Whether the running agent refuses nobody, because its mode is `pack`.
     pub only_packs: bool,
     /// Settings that a config provider supplies. Their defaults are assumed.
     pub unknown_settings: Vec<&'static str>,
@@ -75,7 +75,6 @@ impl Broker {
             budget_settings: Settings {
                 heap_share: settings.heap_share.unwrap_or(Settings::DEFAULT.heap_share),
                 cleaner_bytes: settings.cleaner_bytes.unwrap_or(Settings::DEFAULT.cleaner_bytes),
-                min_idle_ms: settings.min_idle_ms.unwrap_or(Settings::DEFAULT.min_idle_ms),
             },
             budget_off: settings.budget_off,
             only_packs: settings.only_packs,

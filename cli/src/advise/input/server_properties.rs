@@ -12,27 +12,16 @@ use crate::table::value::quoted;
 const MOST_INT: u64 = i32::MAX as u64;
 const MOST_LONG: u64 = i64::MAX as u64;
 const MOST_HEAP_SHARE: f64 = 0.9;
-const MOST_MIN_IDLE_MS: u64 = 2_592_000_000;
 const MODE: &str = "producer.id.quota.mode";
 const HEAP_SHARE: &str = "producer.id.quota.heap.share";
-const MIN_IDLE: &str = "producer.id.quota.min.idle.ms";
 pub const EXPIRATION: &str = "producer.id.expiration.ms";
 const ID_EXPIRATION: &str = "transactional.id.expiration.ms";
 const RECOVERY_THREADS: &str = "num.recovery.threads.per.data.dir";
 const CLEANER: &str = "log.cleaner.enable";
 const CLEANER_BUFFER: &str = "log.cleaner.dedupe.buffer.size";
 const LOAD_BUFFER: &str = "transaction.state.log.load.buffer.size";
-const WITH_DEFAULTS: [&str; 9] = [
-    MODE,
-    HEAP_SHARE,
-    MIN_IDLE,
-    EXPIRATION,
-    ID_EXPIRATION,
-    RECOVERY_THREADS,
-    CLEANER,
-    CLEANER_BUFFER,
-    LOAD_BUFFER,
-];
+const WITH_DEFAULTS: [&str; 8] =
+    [MODE, HEAP_SHARE, EXPIRATION, ID_EXPIRATION, RECOVERY_THREADS, CLEANER, CLEANER_BUFFER, LOAD_BUFFER];
 
 /// A number is `None` if the file does not set it.
 #[derive(Default)]
@@ -45,8 +34,6 @@ pub struct ServerProperties {
     pub load_buffer_bytes: Option<u64>,
     /// Also `None` if it switches the budget off, or the agent would refuse it.
     pub heap_share: Option<f64>,
-    /// Also `None` if the agent would refuse it.
-    pub min_idle_ms: Option<u64>,
     /// The setting that keeps the agent from bounding the heap.
     pub budget_off: Option<String>,
     /// Whether the mode is `pack`.
@@ -92,7 +79,6 @@ impl ServerProperties {
             transactional_id_expiration_ms: number(ID_EXPIRATION, 1..=MOST_INT)?,
             load_buffer_bytes: number(LOAD_BUFFER, 1..=MOST_INT)?,
             heap_share: heap_share(text(HEAP_SHARE)).filter(|share| *share > 0.0),
-            min_idle_ms: min_idle_ms(text(MIN_IDLE)),
             budget_off: budget_off(&by_key),
             only_packs: text(MODE).eq_ignore_ascii_case("pack"),
             unknown,
@@ -111,10 +97,6 @@ fn heap_share(text: &str) -> Option<f64> {
     // Java allows these suffixes.
     let number = text.strip_suffix(['d', 'D', 'f', 'F']).unwrap_or(text);
     number.parse().ok().filter(|share| (0.0..=MOST_HEAP_SHARE).contains(share))
-}
-
-fn min_idle_ms(text: &str) -> Option<u64> {
-    text.parse().ok().filter(|ms| *ms <= MOST_MIN_IDLE_MS)
 }
 
 /// A wrong value is no error here, because the broker starts all the same. The agent takes a wrong

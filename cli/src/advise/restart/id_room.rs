@@ -1,6 +1,6 @@
 //! Whether the transactional IDs fit into a heap at a start, beside the entries.
 //!
-//! The agent can neither pack nor forget them. It only changes how much room the entries leave.
+//! They cannot leave the heap. The agent only changes how much room the entries leave.
 
 use crate::advise::scan::coordinator::Coordinator;
 use crate::advise::scan::on_disk::heap_bytes;
@@ -84,12 +84,12 @@ impl IdRoom<'_> {
     /// them, it needs `heap_for_entries`.
     pub fn fit(&self, heap: u64, staying: u64, heap_for_entries: u64) -> Fit {
         let mut room_bytes = self.room_beside(heap, staying);
-        if self.has_budget && self.bears_open(heap) {
+        if self.has_budget && self.bears_entries(heap) {
             room_bytes = room_bytes.min(self.room_with_agent(heap));
         }
         let too_small = heap.max(self.settings.cleaner_bytes);
         let starts_without_agent = |heap| heap >= heap_for_entries && self.fits_beside(heap, self.entries);
-        let starts_with_agent = |heap| self.bears_open(heap) && self.fits_with_agent(heap);
+        let starts_with_agent = |heap| self.bears_entries(heap) && self.fits_with_agent(heap);
         Fit {
             heap,
             room_bytes,
@@ -102,18 +102,19 @@ impl IdRoom<'_> {
         room(heap, self.settings.cleaner_bytes).saturating_sub(heap_bytes(entries) as u64)
     }
 
-    /// The IDs may load faster than the agent makes room. So they must also fit before it does.
     fn room_with_agent(&self, heap: u64) -> u64 {
-        let budget = Budget::new(heap, self.settings);
-        let cleaner_bytes = self.settings.cleaner_bytes;
-        let open = self.open_entries;
-        let others = self.entries + self.packed_entries - open;
-        let at_first = spare_bytes(heap, cleaner_bytes).saturating_sub(budget.loaded_bytes(others, open));
-        let later = room(heap, cleaner_bytes).saturating_sub(budget.least_bytes(others, open));
-        at_first.min(later)
+        let budget = Budget::new(heap, self.settings, 0);
+        room(heap, self.settings.cleaner_bytes)
+            .saturating_sub(budget.start_bytes(self.packable(), self.open_entries))
     }
 
-    fn bears_open(&self, heap: u64) -> bool {
-        Budget::new(heap, self.settings).bears_open(self.open_entries)
+    /// Whether a start with the agent has the heap for what the entries pin.
+    pub fn bears_entries(&self, heap: u64) -> bool {
+        Budget::new(heap, self.settings, 0).bears(self.packable(), self.open_entries)
+    }
+
+    /// The entries of a start with the agent that have no open transaction.
+    fn packable(&self) -> u64 {
+        self.entries + self.packed_entries - self.open_entries
     }
 }

@@ -1,7 +1,7 @@
 //! The heap that a broker needs for producer IDs when it starts, and the setting that makes it fit.
 //!
 //! A starting broker keeps the entries that have not expired by its clock. With the agent, it also
-//! loads the agent's files, and keeps no more than its heap bears. All figures are for a start
+//! loads the agent's files, and leaves on disk what does not fit. All figures are for a start
 //! without the agent, except for [`WithAgent`] and the packed entries. Both starts then load the
 //! [`TransactionalIds`], which must fit beside the entries.
 
@@ -91,68 +91,30 @@ fn heap_with_room(room_bytes: f64, cleaner_bytes: f64) -> f64 {
     (room_bytes + cleaner_bytes) / HEAP_SHARE + BROKER_BYTES
 }
 
-/// The entries that a start with the agent keeps.
+/// A start with the agent, which keeps all entries.
 #[derive(Clone, Copy, Serialize)]
 struct WithAgent {
-    least_entries: u64,
-    most_entries: u64,
-    /// Only open transactions, transactional IDs and the log cleaner's buffer can be too much: the
-    /// agent frees none of them.
+    entries: u64,
+    /// Only what cannot leave the heap can be too much: open transactions, the store's index,
+    /// transactional IDs and the log cleaner's buffer.
     fits: bool,
+    /// Whether the first two of those fit.
     #[serde(skip)]
-    bears_open: bool,
-    /// What it would keep in an endless heap.
-    #[serde(skip)]
-    wanted_entries: u64,
-    #[serde(skip)]
-    open_entries: u64,
+    bears_entries: bool,
 }
 
 impl WithAgent {
-    fn new(on_disk: &EntryCounts, budget: &Budget, rest_fits: bool) -> Self {
-        let wanted_entries = on_disk.choices[0].entries + on_disk.packed_entries;
-        let open = on_disk.entries_in_transaction;
-        let (least, most) = budget.kept_at_start(wanted_entries - open, open);
-        Self {
-            least_entries: least + open,
-            most_entries: most + open,
-            fits: budget.bears_open(open) && rest_fits,
-            bears_open: budget.bears_open(open),
-            wanted_entries,
-            open_entries: open,
-        }
-    }
-
-    /// Without its budget and without packed entries, the agent changes nothing about a start.
-    fn without_budget(on_disk: &EntryCounts, fits: bool) -> Self {
-        let entries = on_disk.choices[0].entries;
-        Self {
-            least_entries: entries,
-            most_entries: entries,
-            fits,
-            bears_open: true,
-            wanted_entries: entries,
-            open_entries: on_disk.entries_in_transaction,
-        }
-    }
-
-    fn text(self) -> String {
-        let (least, most) = (thousands(self.least_entries), thousands(self.most_entries));
-        let wanted = thousands(self.wanted_entries);
-        if !self.bears_open {
+    fn text(self, open_entries: u64) -> String {
+        if !self.bears_entries {
             format!(
-                "The agent can't make them fit: {} have an open transaction, and it neither packs nor forgets those.",
-                thousands(self.open_entries)
+                "The agent can't make them fit: {} have an open transaction. Those stay in the heap, and so does the \
+                 index of all entries on disk.",
+                thousands(open_entries)
             )
         } else if !self.fits {
-            "The agent can't make the transactional IDs fit: it neither packs nor forgets them.".to_owned()
-        } else if self.least_entries == self.wanted_entries {
-            format!("With the agent, the broker starts and keeps all {wanted}.")
+            "The agent can't make the transactional IDs fit: they cannot leave the heap.".to_owned()
         } else {
-            format!(
-                "With the agent, the broker starts with no other change. It keeps {least} to {most} of {wanted}, or \
-                 more if they pack well. It forgets the oldest of its fullest topics."
-            )
+            format!("With the agent, the broker starts and keeps all {}.", thousands(self.entries))
         }
     }
 }
@@ -223,13 +185,14 @@ impl Restart {
         });
         let is_stopped_cleanly = broker.directories.iter().all(|it| it.is_stopped_cleanly);
         let fits = setting == Some((unchanged.expiration_ms, 0));
-        let with_agent = budget.map(|budget| {
-            if agent_packs {
-                let rest_fits = cleaner_fits == Some(true) && ids.fits_with_agent(budget.broker_heap_bytes);
-                WithAgent::new(&on_disk, &budget, rest_fits)
-            } else {
-                WithAgent::without_budget(&on_disk, fits)
+        let with_agent = broker_heap_bytes.map(|heap| {
+            let entries = unchanged.entries + on_disk.packed_entries;
+            if !agent_packs {
+                return WithAgent { entries, fits, bears_entries: true };
             }
+            let bears_entries = ids.bears_entries(heap);
+            let fits = bears_entries && cleaner_fits == Some(true) && ids.fits_with_agent(heap);
+            WithAgent { entries, fits, bears_entries }
         });
         let entries_after_clean_stop = budget
             .filter(|_| broker.budget_off.is_none())
@@ -315,10 +278,11 @@ impl Restart {
 
     fn report_starts(&self, report: &mut Report) {
         if let Some(with_agent) = self.with_agent {
+            let text = with_agent.text(self.on_disk.entries_in_transaction);
             report.paragraph(match &self.budget_off {
-                None => with_agent.text(),
+                None => text,
                 Some(setting) if self.on_disk.packed_entries > 0 => {
-                    format!("{} But it does at startup. {}", switched_off(setting), with_agent.text())
+                    format!("{} But it does at startup. {text}", switched_off(setting))
                 }
                 Some(setting) => {
                     format!("{} So a restart with it is like one without it.", switched_off(setting))
@@ -388,7 +352,7 @@ impl Restart {
                 .paragraph(format!("Leave the broker stopped for {wait} first, so that they have expired."));
         }
         report.paragraph(
-            "The broker then forgets producers that are idle for that long. Remove the line when it is healthy. \
+            "The broker then expires producers that are idle for that long. Remove the line when it is healthy. \
              A dynamic config can override this line (docs/out-of-memory.md).",
         );
     }

@@ -6,7 +6,7 @@
 use super::producers::Producer;
 use crate::size::entry_bytes;
 
-/// The expirations to offer. With a shorter one, the broker would forget a producer while that
+/// The expirations to offer. With a shorter one, the broker would expire a producer while that
 /// still waits for an answer (request.timeout.ms).
 const EXPIRATIONS_MS: [u64; 6] = [86_400_000, 21_600_000, 3_600_000, 600_000, 120_000, 30_000];
 

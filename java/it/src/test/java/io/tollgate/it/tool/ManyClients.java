@@ -78,7 +78,7 @@ final class ManyClients implements AutoCloseable {
     }
 
     /**
-     * A broker that keeps all segments, compacts and forgets soon, and writes nothing when idle.
+     * A broker that keeps all segments, compacts and expires soon, and writes nothing when idle.
      */
     static BrokerBuilder broker(String name) {
         return BrokerProcess.builder(name)
@@ -89,7 +89,7 @@ final class ManyClients implements AutoCloseable {
                 .property("log.retention.check.interval.ms", "300")
                 .property("log.initial.task.delay.ms", "300")
                 .property("metadata.max.idle.interval.ms", "0")
-                // Forget producer IDs soon after they have expired.
+                // Remove producer IDs soon after they have expired.
                 .property("producer.id.expiration.check.interval.ms", "300")
                 // Keep deleted files to the end, under another name.
                 .property("log.segment.delete.delay.ms", "3600000")

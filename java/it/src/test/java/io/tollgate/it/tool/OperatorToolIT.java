@@ -54,7 +54,7 @@ class OperatorToolIT {
                 .start()) {
             ManyClients.run(broker);
             JsonNode advice = check(broker, PREALLOCATED, Files.createDirectories(home.resolve("live")));
-            // By now the broker has forgotten expired entries, so its own count must match.
+            // By now the broker has removed expired entries, so its own count must match.
             assertEquals(
                     broker.producerIdCount(), advice.get("total").get("entries").asLong());
             broker.stop();
