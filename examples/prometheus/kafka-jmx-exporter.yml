@@ -221,7 +221,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapLimitPercent:'
     name: tollgate_heap_limit_percent
     type: GAUGE
-    help: "How close the broker is to refusing producers, which begins at 100. It counts only state that cannot leave the heap, so a leak of entries hardly moves it. In mode observe, entries do not count at all."
+    help: "How close the broker is to refusing producers, which begins at 100. Entries that can move to disk do not count, and in mode observe none do."
   - pattern: '^kafka.server<type=ProducerIds><>HeapBudgetBytes:'
     name: tollgate_heap_budget_bytes
     type: GAUGE
@@ -261,7 +261,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>StoredEntries:'
     name: tollgate_stored_entries
     type: GAUGE
-    help: "Packed entries that are on disk, in the store. Kafka still finds each of them."
+    help: "Packed entries that are on disk, in the store."
   - pattern: '^kafka.server<type=ProducerIds><>StoreBytes:'
     name: tollgate_store_bytes
     type: GAUGE
@@ -273,15 +273,15 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>StoreBlocked:'
     name: tollgate_store_blocked
     type: GAUGE
-    help: "1 if a write to the store has failed or found too little free space within the last minute, and none has worked on that disk since."
+    help: "1 if a write to the store failed or found no space within the last minute, and none has worked on that disk since."
   - pattern: '^kafka.server<type=ProducerIds><>PackedFileBytes:'
     name: tollgate_packed_file_bytes
     type: GAUGE
-    help: "The size of the OFFSET.tollgate files, which hold the packed entries of Kafka's snapshots. A file that the store reads from also counts in StoreBytes."
+    help: "The size of the OFFSET.tollgate files beside Kafka's snapshots. Those that the store reads also count in StoreBytes."
   - pattern: '^kafka.server<type=ProducerIds><>HeapStep:'
     name: tollgate_heap_step
     type: GAUGE
-    help: "2 while new producers are refused for the heap, and otherwise 0. Mode pack shows what enforce would do. Mode observe does so too, but not for entries."
+    help: "2 while new producers are refused for the heap, and otherwise 0. The other modes show what enforce would do, but observe ignores entries."
   - pattern: '^kafka.server<type=ProducerIds><>HeapStepTaken:'
     name: tollgate_heap_step_taken
     type: GAUGE
@@ -297,7 +297,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER
-    help: "Packed entries that could not be loaded, because their snapshot is from the remote tier, or the agent cannot pack on this Kafka version."
+    help: "Packed entries that could not be loaded, from the remote tier or on an unsupported Kafka version."
   - pattern: '^kafka.server<type=ProducerIds><>RemovalIdleSeconds:'
     name: tollgate_removal_idle_seconds
     type: GAUGE

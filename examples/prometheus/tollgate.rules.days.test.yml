@@ -8,7 +8,7 @@ tests:
     input_series:
       - { series: 'tollgate_heap_limit_percent{job="kafka", instance="was-near"}', values: '75 60x880' }
       - { series: 'tollgate_heap_limit_percent{job="kafka", instance="grew"}', values: '60x880' }
-      - { series: 'tollgate_heap_next_step{job="kafka", instance="grew"}', values: '1x3 0x880' }
+      - { series: 'tollgate_heap_next_step{job="kafka", instance="grew"}', values: '2x3 0x880' }
       - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="grew"}', values: '90000x3 -1x880' }
       - { series: 'tollgate_heap_step{job="kafka", instance="grew"}', values: '0x880' }
     promql_expr_test:

@@ -36,7 +36,7 @@ tests:
       # Its scrape fails between two rules: the first still sees it answer, the second sees no value.
       - { series: 'up{job="kafka", instance="races"}', values: '1x10 0x9' }
       - { series: 'tollgate_mode{job="kafka", instance="races", mode="enforce"}', values: '1x10 stale' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="races"}', values: '3x9 stale' }
+      - { series: 'tollgate_store_blocked{job="kafka", instance="races"}', values: '1x9 stale' }
       # Its refusals were ended with mode pack.
       - { series: 'up{job="kafka", instance="switched"}', values: '1x10 0x9' }
       - { series: 'tollgate_mode{job="kafka", instance="switched", mode="enforce"}', values: '1x8 stale' }
@@ -46,7 +46,7 @@ tests:
       - expr: 'count by (alertname, instance) (ALERTS{severity="critical"})'
         eval_time: 20m
         exp_samples:
-          - { labels: '{alertname="TollgateForgetsActiveProducers", instance="races"}', value: 1 }
+          - { labels: '{alertname="TollgateStoreBlocked", instance="races"}', value: 1 }
 
   - name: one answer between long pauses does not end the page for refusals
     interval: 1m

@@ -21,8 +21,8 @@ tests:
       - { series: 'tollgate_packed_entries{job="kafka", instance="good"}', values: '0x180' }
       - { series: 'tollgate_packed_bytes{job="kafka", instance="good"}', values: '0x180' }
       - { series: 'tollgate_heap_step{job="kafka", instance="good"}', values: '0x180' }
-      - { series: 'tollgate_forgotten_early_entries_total{job="kafka", instance="good"}', values: '0x180' }
-      - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="good"}', values: '-1x180' }
+      - { series: 'tollgate_stored_entries{job="kafka", instance="good"}', values: '0x180' }
+      - { series: 'tollgate_store_blocked{job="kafka", instance="good"}', values: '0x180' }
       - { series: 'tollgate_heap_refused_requests_total{job="kafka", instance="good"}', values: '0x180' }
       # Over the quota for ten minutes, as when all clients of a user restart at once.
       - { series: 'tollgate_user_throttled_requests_total{job="kafka", instance="good", user="alice"}', values: '0x60 0+5x10 50x100' }
@@ -132,14 +132,12 @@ tests:
   - name: the budget of a heap of 1 GB
     interval: 1m
     input_series:
-      # It absorbs a flood, which ends after 40 minutes.
+      # A flood ends just below its budget.
       - { series: 'tollgate_mode{job="kafka", instance="absorbs", mode="enforce"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="absorbs"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="absorbs"}', values: '0+11000000x20 240000000x39' }
       - { series: 'tollgate_packed_bytes{job="kafka", instance="absorbs"}', values: '0x60' }
-      - { series: 'tollgate_heap_step{job="kafka", instance="absorbs"}', values: '0x20 1x19 0x19' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="absorbs"}', values: '0x20 1x19 0x19' }
-      - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="absorbs"}', values: '-1x20 1320x39' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="absorbs"}', values: '0x60' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="absorbs"}', values: '0+25000x20 545000x39' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="absorbs", area="heap"}', values: '1000000000x60' }
       # It refuses a flood for ten minutes, with half of its heap full.
@@ -148,28 +146,11 @@ tests:
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="refuses"}', values: '506000000x60' }
       - { series: 'tollgate_packed_bytes{job="kafka", instance="refuses"}', values: '0x60' }
       - { series: 'tollgate_heap_step{job="kafka", instance="refuses"}', values: '2x24 0x35' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="refuses"}', values: '2x24 0x35' }
       - { series: 'tollgate_heap_refused_requests_total{job="kafka", instance="refuses"}', values: '0+100x10 1000x49' }
       - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="refuses"}', values: '0+100x10 1000x49' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="refuses"}', values: '1150000x60' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="refuses", area="heap"}', values: '1000000000x60' }
-      # It forgot entries at its start, before the first scrape.
-      - { series: 'tollgate_mode{job="kafka", instance="started", mode="enforce"}', values: '1x60' }
-      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="started"}', values: '250000000x60' }
-      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="started"}', values: '550000000x60' }
-      - { series: 'tollgate_packed_bytes{job="kafka", instance="started"}', values: '0x60' }
-      - { series: 'tollgate_heap_step{job="kafka", instance="started"}', values: '3x14 0x45' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="started"}', values: '3x14 0x45' }
-      - { series: 'tollgate_forgotten_early_entries_total{job="kafka", instance="started"}', values: '500000x60' }
-      # Its last resort began and ended between two scrapes.
-      - { series: 'tollgate_mode{job="kafka", instance="follower", mode="enforce"}', values: '1x60' }
-      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="follower"}', values: '250000000x60' }
-      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="follower"}', values: '550000000x60' }
-      - { series: 'tollgate_packed_bytes{job="kafka", instance="follower"}', values: '0x60' }
-      - { series: 'tollgate_heap_step{job="kafka", instance="follower"}', values: '0x60' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="follower"}', values: '0x60' }
-      - { series: 'tollgate_forgotten_early_entries_total{job="kafka", instance="follower"}', values: '0x20 9000x39' }
-      # Open transactions are never forgotten.
+      # Open transactions cannot leave the heap.
       - { series: 'tollgate_mode{job="kafka", instance="transactions", mode="enforce"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="transactions"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="transactions"}', values: '704000000x60' }
@@ -183,14 +164,12 @@ tests:
       - { series: 'tollgate_packed_bytes{job="kafka", instance="off"}', values: '0x60' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="off"}', values: '0+10000x60' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="off", area="heap"}', values: '1000000000x60' }
-      # In mode observe, nothing is refused or forgotten.
+      # In mode observe, nothing is packed or refused.
       - { series: 'tollgate_mode{job="kafka", instance="observed", mode="observe"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="observed"}', values: '250000000x60' }
       - { series: 'tollgate_heap_used_bytes{job="kafka", instance="observed"}', values: '600000000x60' }
       - { series: 'tollgate_packed_bytes{job="kafka", instance="observed"}', values: '0x60' }
-      - { series: 'tollgate_heap_step{job="kafka", instance="observed"}', values: '1x20 3x39' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="observed"}', values: '0x60' }
-      - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="observed"}', values: '900x60' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="observed"}', values: '0x60' }
       - { series: 'tollgate_heap_refused_requests_total{job="kafka", instance="observed"}', values: '0+100x60' }
       - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="observed"}', values: '0x60' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="observed"}', values: '1363000x60' }
@@ -204,25 +183,14 @@ tests:
       - expr: 'max by (alertname, instance, severity) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
         eval_time: 1h
         exp_samples:
-          - { labels: '{alertname="TollgateForgetsIdleProducers", instance="absorbs", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgateRefusesNewProducers", instance="refuses", severity="critical"}', value: 1 }
-          - { labels: '{alertname="TollgateForgetsActiveProducers", instance="started", severity="critical"}', value: 1 }
-          - { labels: '{alertname="TollgateForgetsActiveProducers", instance="follower", severity="critical"}', value: 1 }
           - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="transactions", severity="critical"}', value: 1 }
           - { labels: '{alertname="TollgateHeapUnprotected", instance="off", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgateProducerIdsGrowing", instance="off", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgateHeapUnprotected", instance="observed", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="observed", severity="critical"}', value: 1 }
-      # The alerts end with their steps.
-      - { expr: 'ALERTS{instance=~"absorbs|refuses|started|follower"}', eval_time: 50m, exp_samples: [] }
-    alert_rule_test:
-      - eval_time: 30m
-        alertname: TollgateForgetsIdleProducers
-        exp_alerts:
-          - exp_labels: { severity: warning, job: kafka, instance: absorbs }
-            exp_annotations:
-              summary: "Tollgate forgets producers that were idle for 22m 0s on absorbs"
-              description: "Even packed, producer state fills its heap budget. Nobody is refused for it, but a retry after such a pause can write a duplicate. Search the broker's log for 'Tollgate forgets idle producers': it names the heaviest clients. Let each create one producer and reuse it, or give the broker more heap (docs/heap.md). To find the log, see docs/install.md#where-things-are."
+      # The alert ends with the refusals.
+      - { expr: 'ALERTS{instance=~"absorbs|refuses"}', eval_time: 50m, exp_samples: [] }
 
   - name: mode pack in a heap of 1 GB
     interval: 1m
@@ -236,18 +204,34 @@ tests:
       - { series: 'tollgate_packed_bytes{job="kafka", instance="leak"}', values: '15000000+350000x60' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="leak"}', values: '3500000+70000x60' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="leak", area="heap"}', values: '1000000000x60' }
-      # All steps are due, and none is taken.
+      # Its busy producers stay unpacked, and take half of the heap beside the packed entries.
+      - { series: 'tollgate_mode{job="kafka", instance="busy", mode="pack"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="busy"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="busy"}', values: '510000000x60' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="busy"}', values: '0x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="busy"}', values: '3000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="busy"}', values: '15000000x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="busy"}', values: '4125000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="busy", area="heap"}', values: '1000000000x60' }
+      # Open transactions fill its heap, and it refuses nobody. Its leak of entries goes to disk.
       - { series: 'tollgate_mode{job="kafka", instance="beyond", mode="pack"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="beyond"}', values: '250000000x60' }
-      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="beyond"}', values: '655000000x60' }
-      - { series: 'tollgate_heap_step{job="kafka", instance="beyond"}', values: '3x60' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="beyond"}', values: '0x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="beyond"}', values: '555000000x60' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="beyond"}', values: '2x60' }
       - { series: 'tollgate_heap_refused_requests_total{job="kafka", instance="beyond"}', values: '0+100x60' }
       - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="beyond"}', values: '0x60' }
-      - { series: 'tollgate_packed_entries{job="kafka", instance="beyond"}', values: '128000000x60' }
-      - { series: 'tollgate_packed_bytes{job="kafka", instance="beyond"}', values: '640000000x60' }
-      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="beyond"}', values: '128035000x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="beyond"}', values: '9000000+70000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="beyond"}', values: '15000000x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="beyond"}', values: '10200000+70000x60' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="beyond", area="heap"}', values: '1000000000x60' }
+      # Without a budget, the mode does nothing.
+      - { series: 'tollgate_mode{job="kafka", instance="off", mode="pack"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="off"}', values: '0x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="off"}', values: '0x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="off"}', values: '0x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="off"}', values: '0x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="off"}', values: '0+10000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="off", area="heap"}', values: '1000000000x60' }
     promql_expr_test:
       - expr: 'max by (alertname, instance, severity) (max_over_time(ALERTS{alertstate="firing"}[1h]))'
         eval_time: 1h
@@ -256,6 +240,9 @@ tests:
           - { labels: '{alertname="TollgatePacksProducers", instance="beyond", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgateHeapUnprotected", instance="beyond", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="beyond", severity="critical"}', value: 1 }
+          - { labels: '{alertname="TollgatePacksProducers", instance="busy", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgateHeapUnprotected", instance="off", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgateProducerIdsGrowing", instance="off", severity="warning"}', value: 1 }
 
   - name: packed state in a heap of 1 GB
     interval: 1m
@@ -284,16 +271,6 @@ tests:
       - { series: 'tollgate_packed_bytes{job="kafka", instance="brief"}', values: '200000x10 0x49' }
       - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="brief"}', values: '600000x10 1000x49' }
       - { series: 'jvm_memory_max_bytes{job="kafka", instance="brief", area="heap"}', values: '1000000000x60' }
-      # At the last resort, packed and unpacked state together are above 2.5 budgets.
-      - { series: 'tollgate_mode{job="kafka", instance="last", mode="enforce"}', values: '1x60' }
-      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="last"}', values: '250000000x60' }
-      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="last"}', values: '635000000x60' }
-      - { series: 'tollgate_packed_entries{job="kafka", instance="last"}', values: '123965000+1000x60' }
-      - { series: 'tollgate_packed_bytes{job="kafka", instance="last"}', values: '620000000x60' }
-      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="last"}', values: '124000000+1000x60' }
-      - { series: 'jvm_memory_max_bytes{job="kafka", instance="last", area="heap"}', values: '1000000000x60' }
-      - { series: 'tollgate_heap_step{job="kafka", instance="last"}', values: '3x60' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="last"}', values: '3x60' }
       # Its budget was switched off after it had packed. The state is small, and grows slowly.
       - { series: 'tollgate_mode{job="kafka", instance="off", mode="enforce"}', values: '1x60' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="off"}', values: '0x60' }
@@ -324,8 +301,6 @@ tests:
         exp_samples:
           - { labels: '{alertname="TollgatePacksProducers", instance="leak", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgatePacksProducers", instance="steady", severity="warning"}', value: 1 }
-          - { labels: '{alertname="TollgatePacksProducers", instance="last", severity="warning"}', value: 1 }
-          - { labels: '{alertname="TollgateForgetsActiveProducers", instance="last", severity="critical"}', value: 1 }
           - { labels: '{alertname="TollgatePacksProducers", instance="off", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgateHeapUnprotected", instance="off", severity="warning"}', value: 1 }
           - { labels: '{alertname="TollgateHeapUnprotected", instance="observed", severity="warning"}', value: 1 }
@@ -344,6 +319,64 @@ tests:
             exp_annotations:
               summary: "Producer IDs take up to 70.45% of the heap of transactions"
               description: "Tollgate does not bound them on this broker. A restart alone does not help: the broker loads them again. Follow docs/out-of-memory.md."
+
+  - name: a leak that moves to disk warns, and pages nobody
+    interval: 1m
+    input_series:
+      - { series: 'tollgate_mode{job="kafka", instance="enforces", mode="enforce"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="enforces"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="enforces"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="enforces"}', values: '1x60' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="enforces"}', values: '0x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="enforces"}', values: '100000000+1000000x60' }
+      - { series: 'tollgate_stored_entries{job="kafka", instance="enforces"}', values: '75000000+1000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="enforces"}', values: '125000000x60' }
+      - { series: 'tollgate_store_blocked{job="kafka", instance="enforces"}', values: '0x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="enforces"}', values: '100284000+1000000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="enforces", area="heap"}', values: '1000000000x60' }
+      - { series: 'tollgate_mode{job="kafka", instance="packs", mode="pack"}', values: '1x60' }
+      - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="packs"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_used_bytes{job="kafka", instance="packs"}', values: '250000000x60' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="packs"}', values: '1x60' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="packs"}', values: '0x60' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="packs"}', values: '100000000+1000000x60' }
+      - { series: 'tollgate_stored_entries{job="kafka", instance="packs"}', values: '75000000+1000000x60' }
+      - { series: 'tollgate_packed_bytes{job="kafka", instance="packs"}', values: '125000000x60' }
+      - { series: 'tollgate_store_blocked{job="kafka", instance="packs"}', values: '0x60' }
+      - { series: 'kafka_server_replicamanager_produceridcount{job="kafka", instance="packs"}', values: '100284000+1000000x60' }
+      - { series: 'jvm_memory_max_bytes{job="kafka", instance="packs", area="heap"}', values: '1000000000x60' }
+    promql_expr_test:
+      - expr: 'max by (alertname, instance, severity) (max_over_time(ALERTS[1h]))'
+        eval_time: 1h
+        exp_samples:
+          - { labels: '{alertname="TollgatePacksProducers", instance="enforces", severity="warning"}', value: 1 }
+          - { labels: '{alertname="TollgatePacksProducers", instance="packs", severity="warning"}', value: 1 }
+
+  - name: a blocked store
+    interval: 1m
+    input_series:
+      # Its disk is full from minute 10 to minute 29. Retention frees a little in between.
+      - { series: 'tollgate_mode{job="kafka", instance="leader", mode="enforce"}', values: '1x60' }
+      - { series: 'tollgate_store_blocked{job="kafka", instance="leader"}', values: '0x9 1x7 0x2 1x8 0x30' }
+      # It refuses nobody, so this is its only page.
+      - { series: 'tollgate_mode{job="kafka", instance="packs", mode="pack"}', values: '1x60' }
+      - { series: 'tollgate_store_blocked{job="kafka", instance="packs"}', values: '0x19 1x40' }
+    promql_expr_test:
+      - { expr: 'ALERTS', eval_time: 9m, exp_samples: [] }
+      # It fires in each of these minutes.
+      - expr: 'sum by (alertname, instance) (count_over_time(ALERTS{alertstate="firing"}[19m30s]))'
+        eval_time: 29m
+        exp_samples:
+          - { labels: '{alertname="TollgateStoreBlocked", instance="leader"}', value: 20 }
+          - { labels: '{alertname="TollgateStoreBlocked", instance="packs"}', value: 10 }
+    alert_rule_test:
+      - eval_time: 35m
+        alertname: TollgateStoreBlocked
+        exp_alerts:
+          - exp_labels: { severity: critical, job: kafka, instance: packs }
+            exp_annotations:
+              summary: "Tollgate cannot move producers to disk on packs"
+              description: "A log directory is nearly full, or writes to it fail. The entries stay in the heap, and mode enforce refuses new producers of the heaviest clients. If the entries fill the heap, the broker takes that directory offline. Search the broker's log for 'Tollgate cannot move producers': it names the directory and the cause. Enlarge or repair that disk, and stop the leaking client. Until then, do not restart the broker or switch to mode pack. Delete no files of Kafka or Tollgate by hand (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
 
   - name: a forecast
     interval: 1m
@@ -409,8 +442,8 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: kafka, instance: pauses }
             exp_annotations:
-              summary: "Producer state on pauses reaches its next threshold if it grows again"
-              description: "In mode enforce, Tollgate then forgets idle producers or refuses new ones. Search the broker's log for 'Tollgate expects': it says which, and names the application and the fix (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
+              summary: "Producer state on pauses reaches its limit if it grows again"
+              description: "In mode enforce, Tollgate then refuses new producers of the heaviest clients. Search the broker's log for 'Tollgate expects': it names the application and the fix (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
 
   - name: neither draining state nor a restart raises an alert anew
     interval: 1m
@@ -429,25 +462,17 @@ tests:
   - name: only what the agent has done pages
     interval: 1m
     input_series:
-      # Mode pack has counted refusals. After the switch, the broker forgets only idle producers.
+      # Mode pack has counted refusals. After the switch, the broker refuses nobody.
       - { series: 'tollgate_mode{job="kafka", instance="returns", mode="pack"}', values: '1x9 stale' }
       - { series: 'tollgate_mode{job="kafka", instance="returns", mode="enforce"}', values: '_x10 1x10' }
-      - { series: 'tollgate_heap_step{job="kafka", instance="returns"}', values: '3x9 1x10' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="returns"}', values: '0x9 1x10' }
-      - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="returns"}', values: '-1x9 900x10' }
+      - { series: 'tollgate_heap_step{job="kafka", instance="returns"}', values: '2x9 0x10' }
       - { series: 'tollgate_heap_refused_requests_total{job="kafka", instance="returns"}', values: '0+100x9 900x10' }
       - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="returns"}', values: '0x20' }
-      # Its startup had to forget, although it is in mode pack.
-      - { series: 'tollgate_mode{job="kafka", instance="started", mode="pack"}', values: '1x20' }
-      - { series: 'tollgate_heap_step{job="kafka", instance="started"}', values: '0x20' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="started"}', values: '3x14 0x5' }
     promql_expr_test:
       - expr: 'max by (alertname, instance) (max_over_time(ALERTS{alertstate="firing"}[20m]))'
         eval_time: 20m
         exp_samples:
           - { labels: '{alertname="TollgateHeapUnprotected", instance="returns"}', value: 1 }
-          - { labels: '{alertname="TollgateForgetsIdleProducers", instance="returns"}', value: 1 }
-          - { labels: '{alertname="TollgateForgetsActiveProducers", instance="started"}', value: 1 }
 
   - name: no alert about the heap ends because the broker stops answering
     interval: 1m
@@ -456,13 +481,11 @@ tests:
       - { series: 'tollgate_mode{job="kafka", instance="full", mode="enforce"}', values: '1x20 stale' }
       - { series: 'tollgate_heap_limit_percent{job="kafka", instance="full"}', values: '100x20 stale' }
       - { series: 'tollgate_packed_entries{job="kafka", instance="full"}', values: '9x20 stale' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="full"}', values: '3x20 stale' }
+      - { series: 'tollgate_store_blocked{job="kafka", instance="full"}', values: '1x20 stale' }
       - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="full"}', values: '0+9x20 stale' }
-      - { series: 'up{job="kafka", instance="idle"}', values: '1x20 0x99' }
-      - { series: 'tollgate_mode{job="kafka", instance="idle", mode="enforce"}', values: '1x20 stale' }
-      - { series: 'tollgate_heap_step_taken{job="kafka", instance="idle"}', values: '1x20 stale' }
-      - { series: 'tollgate_forgotten_idle_seconds{job="kafka", instance="idle"}', values: '900x20 stale' }
-      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="idle"}', values: '600x20 stale' }
+      - { series: 'up{job="kafka", instance="grows"}', values: '1x20 0x99' }
+      - { series: 'tollgate_mode{job="kafka", instance="grows", mode="enforce"}', values: '1x20 stale' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="grows"}', values: '600x20 stale' }
       - { series: 'up{job="kafka", instance="off"}', values: '1x20 0x99' }
       - { series: 'tollgate_mode{job="kafka", instance="off", mode="enforce"}', values: '1x20 stale' }
       - { series: 'tollgate_heap_budget_bytes{job="kafka", instance="off"}', values: '0x20 stale' }
@@ -479,9 +502,8 @@ tests:
           - { labels: '{alertname="TollgateNearLimit", instance="full"}', value: 90 }
           - { labels: '{alertname="TollgatePacksProducers", instance="full"}', value: 90 }
           - { labels: '{alertname="TollgateRefusesNewProducers", instance="full"}', value: 90 }
-          - { labels: '{alertname="TollgateForgetsActiveProducers", instance="full"}', value: 90 }
-          - { labels: '{alertname="TollgateForgetsIdleProducers", instance="idle"}', value: 90 }
-          - { labels: '{alertname="TollgateExpectsHarm", instance="idle"}', value: 90 }
+          - { labels: '{alertname="TollgateStoreBlocked", instance="full"}', value: 90 }
+          - { labels: '{alertname="TollgateExpectsHarm", instance="grows"}', value: 90 }
           - { labels: '{alertname="TollgateHeapUnprotected", instance="off"}', value: 90 }
           - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="off"}', value: 90 }
           - { labels: '{alertname="TollgateProducerIdsGrowing", instance="off"}', value: 90 }

@@ -17,7 +17,8 @@ final class Crowd {
             tollgate_heap_budget_bytes 250000000
             tollgate_heap_used_bytes 10000000
             tollgate_packed_bytes 0
-            tollgate_heap_step_taken 0
+            tollgate_stored_entries 0
+            tollgate_store_blocked 0
             tollgate_heap_next_step_seconds -1
             tollgate_heap_refused_requests_total 0
             tollgate_refused_for_heap_requests_total 0

@@ -11,9 +11,6 @@ import java.util.stream.StreamSupport;
 
 /** The Grafana dashboard of examples/prometheus. */
 final class Dashboard {
-    /** Its panel is empty until the agent forgets an entry. */
-    static final String IDLE_TIME = "tollgate_forgotten_idle_seconds";
-
     /** Its panel is empty while there is no forecast. */
     static final String FORECAST = "tollgate_heap_next_step_seconds";
 

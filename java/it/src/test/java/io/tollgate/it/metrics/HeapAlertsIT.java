@@ -9,15 +9,22 @@ import io.tollgate.it.NeedsTools;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.Status;
+import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.client.RawProducer;
 import io.tollgate.it.client.TransactionalIds;
 import io.tollgate.it.memory.IncidentPage;
+import io.tollgate.it.unguarded.Namespace;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -28,14 +35,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Takes a real broker through packing and the steps after it, and watches a real Prometheus and the
- * command status.
+ * Takes a real broker through packing, the store and refusals, and watches a real Prometheus and
+ * the command status.
  */
 @NeedsTools
 @Ci
 class HeapAlertsIT {
     private static final String SHARE = "producer.id.quota.heap.share";
-    private static final String MIN_IDLE = "producer.id.quota.min.idle.ms";
     private static final String SMALL_SHARE = "0.0002";
     private static final String TOPIC = "flooded";
     private static final int HEAP_MB = 512;
@@ -43,8 +49,10 @@ class HeapAlertsIT {
     private static final int PARTITIONS = 20;
     /** The budget has 244 unpacked entries, which are 12 producer IDs in all partitions. */
     private static final int BUDGET_IDS = 12;
-    /** Far more than two budgets of packed entries. */
+    /** Far more than two budgets of packed entries, or of transactional IDs. */
     private static final int MOST_IDS = 10_000;
+    /** Enough for Kafka's next writes, but less than the 1 MB that the agent leaves free. */
+    private static final long NEARLY_FULL_BYTES = 512 << 10;
 
     private final List<Long> newIdNanos = new ArrayList<>();
     private BrokerProcess broker;
@@ -54,15 +62,7 @@ class HeapAlertsIT {
     @Test
     void each_step_shows_in_its_alert_and_in_the_dashboard(@TempDir Path temp) throws Exception {
         Exporter exporter = new Exporter();
-        try (BrokerProcess started = BrokerProcess.builder("heap-alerts")
-                        .heapMb(HEAP_MB)
-                        // In WatchIT, the two agents have the other order.
-                        .jvmArgument(exporter.jvmArgument())
-                        .jvmArgument("-javaagent:" + BuildTree.agentJar())
-                        .property(SHARE, SMALL_SHARE)
-                        .property(MIN_IDLE, "2000")
-                        .property(Guarded.MAX_THROTTLE, "100")
-                        .start();
+        try (BrokerProcess started = builder("heap-alerts", exporter).start();
                 PrometheusServer server = new PrometheusServer(temp, exporter.port)) {
             broker = started;
             prometheus = server;
@@ -72,13 +72,79 @@ class HeapAlertsIT {
                 raw.setClientId("leak\033[2J\u009b\n");
                 addTransactionalIds(raw);
                 pack(raw);
-                forgetIdle(raw);
+                moveToDisk(raw);
                 refuse(raw);
-                forgetActive();
                 endTheRefusals(raw, temp, exporter);
             }
             assertFalse(broker.log().contains("ERROR"), broker.log());
             stopAnswering();
+        }
+    }
+
+    @Test
+    void a_full_disk_pages_and_free_space_ends_the_refusals(@TempDir Path temp) throws Exception {
+        Exporter exporter = new Exporter();
+        BrokerBuilder builder = builder("store-alerts", exporter);
+        try (BrokerProcess started = builder.start();
+                PrometheusServer server = new PrometheusServer(temp, exporter.port)) {
+            broker = started;
+            prometheus = server;
+            broker.stop();
+            builder.launcher(Namespace.withCopyOf(broker.data(), 32 << 20));
+            broker.start();
+            broker.createTopic(TOPIC, PARTITIONS);
+            // The disk is mounted in the broker's own namespace, so the path goes through /proc.
+            Object process = broker.attribute("java.lang:type=Runtime", "Pid");
+            Path ballast = Path.of("/proc/" + process + "/root" + broker.data().toAbsolutePath(), "ballast");
+            try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
+                blockTheStore(raw, ballast);
+                Files.delete(ballast);
+                Eventually.assertAbove(0, () -> titled("Store"));
+                Eventually.assertEquals(0.0, () -> panel("tollgate_store_blocked"));
+                Eventually.assertEquals(Errors.NONE, () -> addEntries(raw));
+            }
+            assertFalse(broker.log().contains("ERROR"), broker.log());
+        }
+    }
+
+    private static BrokerBuilder builder(String name, Exporter exporter) throws Exception {
+        return BrokerProcess.builder(name)
+                .heapMb(HEAP_MB)
+                // In WatchIT, the two agents have the other order.
+                .jvmArgument(exporter.jvmArgument())
+                .jvmArgument("-javaagent:" + BuildTree.agentJar())
+                .property(SHARE, SMALL_SHARE)
+                .property(Guarded.MAX_THROTTLE, "100");
+    }
+
+    private void blockTheStore(RawProducer raw, Path ballast) throws Exception {
+        Eventually.assertEquals(0.0, () -> panel("tollgate_store_blocked"));
+        assertEquals("inactive", state("TollgateStoreBlocked"));
+        for (int i = 0; Guarded.total(broker, "RefusedForHeap") == 0; i++) {
+            assertTrue(i < MOST_IDS, "nobody is refused");
+            keepNearlyFull(ballast);
+            addEntries(raw);
+        }
+        Eventually.assertEquals("firing", () -> state("TollgateStoreBlocked"));
+        Eventually.assertEquals("firing", () -> state("TollgateRefusesNewProducers"));
+        assertEquals(1.0, prometheus.value(Dashboard.queriesOf("Store").get(1)));
+        assertEquals(0.0, titled("Store"));
+        Eventually.assertEquals(100.0, () -> titled("Limit used"));
+        assertStatus(2, "cannot move producers to disk");
+        // The alert tells the operator to search for this line.
+        Eventually.assertContains("Tollgate cannot move producers", broker::log);
+    }
+
+    /** Grows or shrinks the file until {@link #NEARLY_FULL_BYTES} of its disk are free. */
+    private static void keepNearlyFull(Path ballast) throws IOException {
+        try (RandomAccessFile file = new RandomAccessFile(ballast.toFile(), "rw")) {
+            long excess = ballast.toFile().getUsableSpace() - NEARLY_FULL_BYTES;
+            if (excess > 0) {
+                file.seek(file.length());
+                file.write(new byte[(int) excess]);
+            } else {
+                file.setLength(file.length() + excess);
+            }
         }
     }
 
@@ -101,7 +167,7 @@ class HeapAlertsIT {
 
         long counted = Guarded.total(broker, "HeapRefusals");
         Eventually.assertEquals(0.0, () -> {
-            assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, newId()).error());
+            assertEquals(Errors.NONE, addTransactionalId(raw));
             return titled("Requests refused") + titled("Requests refused for the heap");
         });
         assertEquals(
@@ -110,7 +176,7 @@ class HeapAlertsIT {
                         Dashboard.queriesOf("Produce requests by decision").get(3)));
         assertTrue(Guarded.total(broker, "HeapRefusals") > counted, "mode enforce would have refused nobody");
         Eventually.assertEquals("inactive", () -> state("TollgateRefusesNewProducers"));
-        assertStatus(1, "would ", "could now write a duplicate");
+        assertStatus(1, "would ", "messages could fail");
     }
 
     private void stopAnswering() throws Exception {
@@ -120,15 +186,14 @@ class HeapAlertsIT {
         assertEquals(
                 1.0, prometheus.value(Dashboard.queriesOf("Requests refused").get(2)));
         assertEquals(100.0, titled("Limit used"));
-        assertEquals(3.0, titled("Effect on producers"));
-        assertEquals("firing", state("TollgateForgetsActiveProducers"));
+        assertTrue(titled("Store") > 0);
+        assertEquals("firing", state("TollgateNearLimit"));
     }
 
     /** Kafka's count of producer IDs does not show these. */
     private void addTransactionalIds(RawProducer raw) throws Exception {
         for (int i = 0; i < 10; i++) {
-            newIdNanos.add(System.nanoTime());
-            TransactionalIds.await(raw, i + "x".repeat(1_000));
+            TransactionalIds.await(raw, newTransactionalId());
         }
         Eventually.assertAbove(10_000, () -> HEAP_BYTES * titled("Heap for producer state"));
         Eventually.assertAbove(10_000, () -> HEAP_BYTES * titled("Heap for producer state on each broker"));
@@ -140,7 +205,7 @@ class HeapAlertsIT {
         long first = pid;
         assertEquals("inactive", state("TollgatePacksProducers"));
         for (int i = 0; i < 5 * BUDGET_IDS; i++) {
-            assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, newId()).error());
+            assertEquals(Errors.NONE, addEntries(raw));
         }
         Eventually.assertEquals("pending", () -> state("TollgatePacksProducers"));
         assertPanelShows("tollgate_packed_entries", "PackedEntries");
@@ -148,40 +213,41 @@ class HeapAlertsIT {
         assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, first).error());
         Eventually.assertAbove(0, () -> panel("rate(tollgate_unpacked_entries_total"));
         assertEquals(0.0, panel("tollgate_heap_step_taken"));
-        assertEquals("inactive", state("TollgateForgetsIdleProducers"));
+        assertEquals(0.0, titled("Store"));
         assertEquals("inactive", state("TollgateNearLimit"));
         assertFirstRow(0);
         assertStatus(0, "keeps producers packed");
     }
 
-    private void forgetIdle(RawProducer raw) throws Exception {
-        long overBudget = Guarded.total(broker, "HeapBudgetBytes") * 5 / 4;
-        for (int i = 0;
-                Guarded.total(broker, "PackedBytes") < overBudget && Guarded.total(broker, "Forgotten") == 0;
-                i++) {
-            assertTrue(i < MOST_IDS, "the packed state does not fill the budget");
-            assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, newId()).error());
+    /** The leak goes on until the disk has more than the refusal threshold. Nobody is paged. */
+    private void moveToDisk(RawProducer raw) throws Exception {
+        long twoBudgets = 2 * Guarded.total(broker, "HeapBudgetBytes");
+        for (int i = 0; Guarded.total(broker, "StoreBytes") < twoBudgets; i++) {
+            assertTrue(i < MOST_IDS, "the entries do not move to disk");
+            assertEquals(Errors.NONE, addEntries(raw));
         }
-        Eventually.assertEquals(1L, () -> Guarded.total(broker, "HeapStep"));
-        // From here on nothing is idle, and no step ends while the test looks at it.
-        set(MIN_IDLE, "3600000");
-        Eventually.assertEquals("firing", () -> state("TollgateForgetsIdleProducers"));
-        double idleS = panel(Dashboard.IDLE_TIME);
-        assertTrue(idleS >= 2, "entries were forgotten after " + idleS + " s");
-        assertEquals(Guarded.total(broker, "ForgottenIdleSeconds"), idleS, 60, "the unit");
-        assertEquals("inactive", state("TollgateRefusesNewProducers"));
-        Eventually.assertEquals("firing", () -> state("TollgateNearLimit"));
-        assertFirstRow(1);
+        assertPanelShows("tollgate_stored_entries", "StoredEntries");
+        assertPanelShows("tollgate_store_bytes", "StoreBytes");
+        assertPanelShows("tollgate_packed_entries", "PackedEntries");
+        assertTrue(prometheus.value("tollgate_store_written_bytes_total") >= twoBudgets);
+        assertFirstRow(0);
+        assertEquals(Set.of("TollgatePacksProducers"), activeAlerts());
+        assertStatus(1, "keeps producers on disk", TOPIC, (String) broker.attribute(Guarded.TOTALS, "HeapFix"));
+        // The alert tells the operator to search for this line.
+        Eventually.assertContains("Tollgate moves producers to disk", broker::log);
     }
 
+    /** Transactional IDs cannot leave the heap. */
     private void refuse(RawProducer raw) throws Exception {
-        for (int i = 0; raw.send(TOPIC, PARTITIONS, newId()).error() == Errors.NONE; i++) {
+        for (int i = 0; Guarded.total(broker, "RefusedForHeap") == 0; i++) {
             assertTrue(i < MOST_IDS, "nobody is refused");
+            addTransactionalId(raw);
         }
         Eventually.assertEquals("firing", () -> state("TollgateRefusesNewProducers"));
-        Eventually.assertAbove(0, () -> panel("tollgate_packed_bytes") - panel("tollgate_heap_budget_bytes"));
+        Eventually.assertEquals("firing", () -> state("TollgateNearLimit"));
+        Eventually.assertEquals(2.0, () -> panel("tollgate_heap_step_taken"));
         assertTrue(panel("tollgate_heap_used_bytes") >= panel("tollgate_heap_budget_bytes"));
-        assertEquals("inactive", state("TollgateForgetsActiveProducers"));
+        assertEquals("inactive", state("TollgateStoreBlocked"));
         assertEquals("inactive", state("TollgateHeapUnprotected"));
         assertFirstRow(2);
         Eventually.assertEquals(0.0, () -> panel(Dashboard.FORECAST));
@@ -190,19 +256,9 @@ class HeapAlertsIT {
                 2,
                 "100 %",
                 "refuses new producers",
-                TOPIC,
                 "127.0.0.1 client.id \"leak",
                 System.getProperty("tollgate.version"),
                 (String) broker.attribute(Guarded.TOTALS, "HeapFix"));
-    }
-
-    /** A much smaller budget leaves no other way. */
-    private void forgetActive() throws Exception {
-        set(SHARE, "0.00004");
-        Eventually.assertEquals("firing", () -> state("TollgateForgetsActiveProducers"));
-        Eventually.assertEquals(3.0, () -> panel("tollgate_heap_step_taken"));
-        assertFirstRow(3);
-        assertStatus(2, "forgets active producers");
     }
 
     private void assertFirstRow(int step) throws Exception {
@@ -219,7 +275,7 @@ class HeapAlertsIT {
         return switch (title) {
             case "Limit used" ->
                 shown == Guarded.total(broker, "HeapLimitPercent") && (step == 0 ? shown < 40 : shown >= 70);
-            case "Effect on producers" -> shown == step;
+            case "Store" -> shown == Guarded.total(broker, "StoredEntries");
             case "Requests refused" -> Math.round(shown) == (step < 2 ? 0 : 1) && shown >= 0;
             case "Time left" -> shown == Guarded.total(broker, "HeapNextStepSeconds");
             case "Heap for producer state" -> Math.round(shown * HEAP_BYTES) == Guarded.total(broker, "HeapUsedBytes");
@@ -242,6 +298,19 @@ class HeapAlertsIT {
         return Math.abs(perHour / 12 - sent) <= 0.25 * sent;
     }
 
+    /** Lets a new producer write to all partitions. */
+    private Errors addEntries(RawProducer raw) throws IOException {
+        return raw.send(TOPIC, PARTITIONS, newId()).error();
+    }
+
+    private Errors addTransactionalId(RawProducer raw) throws IOException {
+        return Errors.forCode(TransactionalIds.ask(raw, newTransactionalId()).errorCode());
+    }
+
+    private String newTransactionalId() {
+        return newId() + "x".repeat(1_000);
+    }
+
     private long newId() {
         newIdNanos.add(System.nanoTime());
         return pid++;
@@ -261,6 +330,13 @@ class HeapAlertsIT {
                 "the same positive number in the panel and in JMX",
                 () -> List.of(panel(metric), (double) Guarded.total(broker, attribute)),
                 both -> both.get(0) > 0 && both.get(0).equals(both.get(1)));
+    }
+
+    /** @return the alerts that are pending or firing */
+    private Set<String> activeAlerts() throws Exception {
+        Map<String, String> states = new HashMap<>(prometheus.states());
+        states.values().removeIf("inactive"::equals);
+        return states.keySet();
     }
 
     private String state(String alert) throws Exception {

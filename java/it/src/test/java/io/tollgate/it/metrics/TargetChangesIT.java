@@ -47,8 +47,9 @@ class TargetChangesIT {
             tollgate_heap_used_bytes 580000000
             tollgate_packed_entries 900000
             tollgate_packed_bytes 500000000
-            tollgate_heap_step 3
-            tollgate_heap_step_taken 3
+            tollgate_stored_entries 20000
+            tollgate_store_blocked 1
+            tollgate_heap_step 2
             tollgate_heap_next_step_seconds 0
             tollgate_heap_refused_requests_total 0 10
             tollgate_refused_for_heap_requests_total 0 10
@@ -59,11 +60,9 @@ class TargetChangesIT {
             tollgate_user_admitted_producer_ids_total{user="alice"} 0 100
             tollgate_faults_total 7
             """;
-    private static final String FORGETS_IDLE = JVM + """
+    private static final String GROWS = JVM + """
             kafka_server_replicamanager_produceridcount 1000
             tollgate_mode{mode="enforce"} 1
-            tollgate_heap_step_taken 1
-            tollgate_forgotten_idle_seconds 900
             tollgate_heap_next_step_seconds 600
             tollgate_refused_quotas 3
             """;
@@ -83,11 +82,8 @@ class TargetChangesIT {
     }
 
     private static final List<Broker> BROKERS = List.of(
-            new Broker(
-                    "kafka-0",
-                    FULL,
-                    List.of("NearLimit", "PacksProducers", "RefusesNewProducers", "ForgetsActiveProducers")),
-            new Broker("kafka-1", FORGETS_IDLE, List.of("ForgetsIdleProducers", "ExpectsHarm", "QuotasIgnored")),
+            new Broker("kafka-0", FULL, List.of("NearLimit", "PacksProducers", "RefusesNewProducers", "StoreBlocked")),
+            new Broker("kafka-1", GROWS, List.of("ExpectsHarm", "QuotasIgnored")),
             new Broker("kafka-2", NO_BUDGET, List.of("HeapUnprotected", "ProducerIdsFillHeap", "ProducerIdsGrowing")),
             new Broker("kafka-3", NO_AGENT, List.of("NotRunning")));
 
@@ -267,7 +263,7 @@ class TargetChangesIT {
     private static Map<String, List<Double>> healthyTiles() {
         Map<String, List<Double>> tiles = new HashMap<>();
         tiles.put("Limit used", List.of(5.0));
-        tiles.put("Effect on producers", List.of(0.0));
+        tiles.put("Store", List.of(0.0, 0.0));
         tiles.put("Requests refused", List.of(0.0, 0.0, NONE));
         tiles.put("Time left", List.of(-1.0));
         tiles.put("Heap for producer state", List.of(0.01));
@@ -285,7 +281,7 @@ class TargetChangesIT {
     private static Map<String, List<Double>> troubledTiles(int minutes) {
         Map<String, List<Double>> tiles = healthyTiles();
         tiles.put("Limit used", List.of(100.0));
-        tiles.put("Effect on producers", List.of(3.0));
+        tiles.put("Store", List.of(20_000.0, 1.0));
         tiles.put("Requests refused", List.of(50.0, 10.0, NONE));
         tiles.put("Time left", List.of(0.0));
         tiles.put("Heap for producer state", List.of(0.88));

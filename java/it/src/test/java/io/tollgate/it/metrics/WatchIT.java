@@ -201,10 +201,9 @@ class WatchIT {
     @NeedsTools
     void dashboard_and_alerts_work_in_a_real_prometheus(@TempDir Path temp) throws Exception {
         Set<String> queries = Dashboard.queries();
-        // HeapAlertsIT checks these three.
+        // HeapAlertsIT checks these two.
         queries.remove(Dashboard.queriesOf("Requests refused").get(2));
         queries.remove(Dashboard.query(Dashboard.FORECAST));
-        queries.remove(Dashboard.query(Dashboard.IDLE_TIME));
         // It has a value only without the rules. TargetChangesIT checks that.
         queries.remove(Dashboard.queriesOf("Nodes without metrics").get(1));
         assertTrue(queries.size() >= 20, queries.toString());
@@ -250,7 +249,7 @@ class WatchIT {
                             .get("user")
                             .asText());
             Map<String, String> states = prometheus.states();
-            assertEquals(21, states.size(), states.toString());
+            assertEquals(20, states.size(), states.toString());
             // alice and eve have used up their quotas, and alice is throttled. Nothing else is
             // wrong.
             assertEquals("pending", states.remove("TollgateUserThrottled"));
