@@ -1,8 +1,8 @@
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -22,12 +22,13 @@ public final class StoredData {
     private static final String SUMS = "kafka.server:type=ProducerIds";
     private static final String FLOOD = "flood";
     private static final int FLOOD_PRODUCERS = 2_000;
-    private static final int IDLE_PRODUCERS = 4_000;
-    /**
-     * An idle time that is longer than the check runs, so only the file can make a producer idle.
-     */
-    private static final Duration IDLE_TIME = Duration.ofMinutes(2);
-    /** A budget that holds the other topics' entries, but few of the idle ones. */
+    /** The topic whose partition has the file {@code tollgate.idle}. */
+    private static final String QUIET = "quiet";
+
+    private static final int QUIET_PRODUCERS = 4_000;
+    /** A setting that the agent no longer has. */
+    private static final String MIN_IDLE = "producer.id.quota.min.idle.ms";
+    /** A budget that holds the other topics' entries, but few of the quiet topic's. */
     private static final double SMALL_BUDGET_BYTES = 4_000;
 
     private StoredData() {}
@@ -82,8 +83,8 @@ public final class StoredData {
     private static void packed(Path data) throws Exception {
         KafkaRaftServer broker = Brokers.start("packed", data, Map.of());
         // If Kafka had read the producers from the log again, they would be unpacked.
-        Brokers.use("a start loads packed producers", () -> (Long) Brokers.read(SUMS, "PackedEntries") > 0);
-        retryEachBatch(data);
+        Brokers.use("a start loads packed producers", () -> count("PackedEntries") > 0);
+        retryEachBatch(data, FLOOD, FLOOD_PRODUCERS);
         Brokers.stop(broker);
     }
 
@@ -100,45 +101,57 @@ public final class StoredData {
         Files.writeString(data.resolve("recovery-point-offset-checkpoint"), "0\n1\n" + FLOOD + " 0 " + offset + "\n");
         KafkaRaftServer broker = Brokers.start("chain", data, Map.of());
         Brokers.logs("Recovering unflushed segment " + offset);
-        retryEachBatch(data);
+        retryEachBatch(data, FLOOD, FLOOD_PRODUCERS);
         Brokers.stop(broker);
     }
 
-    /** Kafka's replay brings forgotten producers back, and the agent must find them idle. */
+    /**
+     * The file {@code tollgate.idle} and the setting say that the quiet topic's producers are idle.
+     * The broker must keep them all the same, although they exceed its budget.
+     */
     private static void idle(Path data) throws Exception {
-        KafkaRaftServer broker = startWithSmallBudget(data, "enforce");
-        Brokers.use("after a crash, idle producers are forgotten again, and no active ones", () -> {
-            long forgotten = (Long) Brokers.read(SUMS, "Forgotten");
-            return forgotten > IDLE_PRODUCERS / 2
-                    && Brokers.read(SUMS, "ForgottenEarly").equals(0L);
-        });
+        KafkaRaftServer broker = startWithSmallBudget(data, "enforce", Map.of(MIN_IDLE, "120000"));
+        Brokers.logs("Tollgate guards this broker: mode enforce");
+        Brokers.logs("Tollgate ignores the unknown setting " + MIN_IDLE);
+        Brokers.use("most entries move to disk", () -> count("StoredEntries") > QUIET_PRODUCERS / 2);
+        retryEachBatch(data, QUIET, QUIET_PRODUCERS);
+        Brokers.use("no entry is forgotten", () -> count("Forgotten") == 0);
+        try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + Brokers.port))) {
+            Brokers.set(admin, MIN_IDLE, "600000");
+            Brokers.set(admin, "producer.id.quota.mode", "pack");
+        }
+        Brokers.use(
+                "the mode changes beside a dynamic config " + MIN_IDLE,
+                () -> Brokers.read(SUMS, "Mode").equals("pack"));
         Brokers.stop(broker);
     }
 
     /**
      * With the file {@code tollgate.packed}, a recovery bounds its snapshots in a mode that does
-     * not pack.
+     * not pack. The entries that they leave out stay on disk.
      */
     private static void flag(Path data) throws Exception {
-        KafkaRaftServer broker = startWithSmallBudget(data, "observe");
+        KafkaRaftServer broker = startWithSmallBudget(data, "observe", Map.of());
         Brokers.use(
                 "mode observe splits the snapshot of a recovery",
-                () -> !files(data.resolve("quiet-0"), ".tollgate").isEmpty());
+                () -> !files(data.resolve(QUIET + "-0"), ".tollgate").isEmpty());
+        Brokers.use("mode observe leaves entries on disk", () -> count("StoredEntries") > 0);
+        retryEachBatch(data, QUIET, QUIET_PRODUCERS);
         Brokers.stop(broker);
     }
 
-    private static KafkaRaftServer startWithSmallBudget(Path data, String mode) throws Exception {
+    private static KafkaRaftServer startWithSmallBudget(Path data, String mode, Map<String, String> more)
+            throws Exception {
         double share = SMALL_BUDGET_BYTES / Runtime.getRuntime().maxMemory();
-        Map<String, String> settings = Map.of(
-                "log.cleaner.dedupe.buffer.size",
-                "4000000",
-                "producer.id.quota.mode",
-                mode,
-                "producer.id.quota.heap.share",
-                String.format(Locale.ROOT, "%.15f", share),
-                "producer.id.quota.min.idle.ms",
-                Long.toString(IDLE_TIME.toMillis()));
+        Map<String, String> settings = new HashMap<>(more);
+        settings.put("log.cleaner.dedupe.buffer.size", "4000000");
+        settings.put("producer.id.quota.mode", mode);
+        settings.put("producer.id.quota.heap.share", String.format(Locale.ROOT, "%.15f", share));
         return Brokers.start(mode, data, settings);
+    }
+
+    private static long count(String attribute) throws Exception {
+        return (Long) Brokers.read(SUMS, attribute);
     }
 
     /** The files of a partition, oldest first. */
@@ -151,25 +164,25 @@ public final class StoredData {
     }
 
     /** A broker has started a moment before it leads. Only a leader answers this request. */
-    private static void awaitLeader() throws Exception {
+    private static void awaitLeader(String topic) throws Exception {
         try (Admin admin = Admin.create(Map.of("bootstrap.servers", "127.0.0.1:" + Brokers.port))) {
-            admin.listOffsets(Map.of(new TopicPartition(FLOOD, 0), OffsetSpec.latest()))
+            admin.listOffsets(Map.of(new TopicPartition(topic, 0), OffsetSpec.latest()))
                     .all()
                     .get();
         }
     }
 
     /**
-     * Sends each batch of the flooded topic again. A broker that knows the producer answers with
-     * the old offset. It tries only once, because a second try would find the producers of the
-     * first.
+     * Sends each batch of a topic again, which has one for each producer. A broker that knows the
+     * producer answers with the old offset. It tries only once, because a second try would find the
+     * producers of the first.
      */
-    private static void retryEachBatch(Path data) throws Exception {
+    private static void retryEachBatch(Path data, String topic, int producers) throws Exception {
         List<ByteBuffer> segments = new ArrayList<>();
-        for (Path file : files(data.resolve(FLOOD + "-0"), ".log")) {
+        for (Path file : files(data.resolve(topic + "-0"), ".log")) {
             segments.add(ByteBuffer.wrap(Files.readAllBytes(file)));
         }
-        awaitLeader();
+        awaitLeader(topic);
         int recognised = 0;
         try (Connection connection = new Connection(Brokers.port)) {
             for (ByteBuffer segment : segments) {
@@ -181,11 +194,11 @@ public final class StoredData {
                     segment.get(rest);
                     ByteBuffer batch = ByteBuffer.allocate(Long.BYTES + Integer.BYTES + rest.length);
                     batch.putLong(0).putInt(rest.length).put(rest).flip();
-                    recognised += connection.produce(FLOOD, batch) == offset ? 1 : 0;
+                    recognised += connection.produce(topic, batch) == offset ? 1 : 0;
                 }
             }
         }
-        String sign = recognised == FLOOD_PRODUCERS ? "+ " : "- ";
-        Brokers.REPORT.println(sign + "the broker recognises " + recognised + " of " + FLOOD_PRODUCERS + " retries");
+        String sign = recognised == producers ? "+ " : "- ";
+        Brokers.REPORT.println(sign + "the broker recognises " + recognised + " of " + producers + " retries");
     }
 }
