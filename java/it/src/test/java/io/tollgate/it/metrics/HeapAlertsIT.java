@@ -130,7 +130,8 @@ class HeapAlertsIT {
         assertEquals(1.0, prometheus.value(Dashboard.queriesOf("Store").get(1)));
         assertEquals(0.0, titled("Store"));
         Eventually.assertEquals(100.0, () -> titled("Limit used"));
-        assertStatus(2, "cannot move producers to disk");
+        String status = assertStatus(2, "cannot move producers to disk");
+        assertFalse(status.contains("mode=pack"), "without refusals, the log directory would fail:\n" + status);
         // The alert tells the operator to search for this line.
         Eventually.assertContains("Tollgate cannot move producers", broker::log);
     }
@@ -316,13 +317,15 @@ class HeapAlertsIT {
         return pid++;
     }
 
-    private void assertStatus(int exitStatus, String... parts) throws Exception {
+    /** @return the output */
+    private String assertStatus(int exitStatus, String... parts) throws Exception {
         Status status = Status.of(List.of(broker));
         assertEquals(exitStatus, status.exitStatus(), status.output());
         assertTrue(status.output().matches("([ -~]+\n){3,7}"), status.output());
         for (String part : parts) {
             assertTrue(status.output().contains(part), part + " is not in:\n" + status.output());
         }
+        return status.output();
     }
 
     private void assertPanelShows(String metric, String attribute) throws Exception {
