@@ -97,7 +97,7 @@ test-all: ## All tests, for a release: takes hours, and resumes
 test-compat: build lib broker-jars ## The released manual's programs and commands work, and stored files open
 	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni --test stored
 	$(CARGO_TEST) --exclude tollgate-loom-tests --features jni --lib -- a_stored_file
-	$(MAVEN_TEST) test -am -pl kafka $(ANY_TESTS) -Dtest=StoredFilesTest,IdleFileTest
+	$(MAVEN_TEST) test -am -pl kafka $(ANY_TESTS) -Dtest=StoredFilesTest
 	tests/compat/run
 
 coverage: engine-jni broker-jars ## The lines that no test reaches: target/coverage
@@ -449,7 +449,7 @@ test-start-cost: engine-jni reports ## docs/measurements.md: a broker's start an
 
 # HEAP_MB is the guarded broker's heap beside a million entries.
 HEAP_COSTS := HeapBytes,HeapAppend,HeapMillion,HeapNeighbour,HeapCollector,HeapFloodCost,HeapThread,HeapHelp
-test-heap-cost: engine-jni reports ## docs/measurements.md: what packing and forgetting cost, in a quarter of an hour; TEST=HeapBytes measures one part
+test-heap-cost: engine-jni reports ## docs/measurements.md: what packing and the store cost, in a quarter of an hour; TEST=HeapBytes measures one part
 	$(IT) '-Dit.test=$(or $(TEST),$(HEAP_COSTS))' $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB))
 
 # HEAP_MB replaces the smallest heap that a short trial finds.

@@ -21,9 +21,6 @@ public interface HeapAdapter {
     /** The partition's replicas if this broker leads it, otherwise 0. Takes no lock. */
     int replicasIfLeader(ProducerState log);
 
-    /** Whether the log is a follower outside the ISR, or moves to another disk. Takes no lock. */
-    boolean isCatchingUp(ProducerState log);
-
     /** Whether this broker leads the partition, or is its first or second choice for that. */
     boolean mayLead(ProducerState log);
 

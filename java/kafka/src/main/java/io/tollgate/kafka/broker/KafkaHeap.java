@@ -9,9 +9,6 @@ import scala.Option;
 
 /** What takes heap in a Kafka broker of any supported version, beside the entries of its logs. */
 public final class KafkaHeap implements HeapAdapter {
-    /** Of a log's directory, while Kafka copies the log to another disk. */
-    private static final String FUTURE_SUFFIX = "-future";
-
     private final KafkaApis apis;
     private final KafkaMetadata metadata;
     private final Coordinator coordinator;
@@ -50,15 +47,6 @@ public final class KafkaHeap implements HeapAdapter {
         return partition != null && partition.isLeader()
                 ? partition.remoteReplicas().size() + 1
                 : 0;
-    }
-
-    @Override
-    public boolean isCatchingUp(ProducerState log) {
-        if (log.directory().toString().endsWith(FUTURE_SUFFIX)) {
-            return true;
-        }
-        Partition partition = partition(log);
-        return partition != null && hasLeader(partition) && !partition.isLeader() && !metadata.isInSync(partition);
     }
 
     private static boolean hasLeader(Partition partition) {

@@ -17,7 +17,7 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * What a broker has heard of the whole cluster. It works by reflection, because the cache has other
- * types in nearly each version. If that fails, all partitions exist, take writes and are in sync.
+ * types in nearly each version. If that fails, all partitions exist and take writes.
  */
 final class KafkaMetadata {
     private interface Question<T> {
@@ -50,15 +50,6 @@ final class KafkaMetadata {
             int replicas =
                     (Integer) Reflection.call(Reflection.call(partition, "assignmentState"), "replicationFactor");
             return ((Collection<?>) Reflection.call(state, "isr")).size() >= Math.min(wanted, replicas);
-        });
-    }
-
-    /** For a follower, too. */
-    boolean isInSync(Partition partition) {
-        return ask(cache -> {
-            Object state = valueOf(stateOf(cache, partition));
-            Object self = Reflection.get(partition, "localBrokerId");
-            return state == null || ((Collection<?>) Reflection.call(state, "isr")).contains(self);
         });
     }
 

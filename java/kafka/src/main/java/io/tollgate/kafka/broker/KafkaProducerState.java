@@ -2,11 +2,13 @@ package io.tollgate.kafka.broker;
 
 import io.tollgate.kafka.pack.ProducerMap;
 import java.io.File;
+import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.LongPredicate;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.storage.internals.log.ProducerStateManager;
 import org.apache.kafka.storage.internals.log.ProducerStateManagerConfig;
@@ -128,6 +130,11 @@ public final class KafkaProducerState implements ProducerState {
         } catch (IllegalAccessException e) {
             throw new IllegalStateException(e);
         }
+    }
+
+    @Override
+    public RuntimeException storageError(IOException cause) {
+        return new KafkaStorageException("Tollgate cannot use its store for " + partition, cause);
     }
 
     @Override

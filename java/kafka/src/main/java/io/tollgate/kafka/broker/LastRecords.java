@@ -8,7 +8,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.apache.kafka.storage.internals.log.LastRecord;
-import org.apache.kafka.storage.internals.log.LogConfig;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -28,15 +27,6 @@ public final class LastRecords extends AbstractMap<Long, LastRecord> {
     public static Object of(LastBatches entries, Object log) {
         Map<Long, LastRecord> map = new LastRecords(entries);
         return log.getClass().getName().startsWith("org.apache.") ? map : CollectionConverters.asScala(map);
-    }
-
-    /** Whether the cleaner works on this UnifiedLog. If in doubt, it does. */
-    public static boolean isCompacted(Object log) {
-        try {
-            return ((LogConfig) log.getClass().getMethod("config").invoke(log)).compact;
-        } catch (ReflectiveOperationException e) {
-            return true;
-        }
     }
 
     @Override

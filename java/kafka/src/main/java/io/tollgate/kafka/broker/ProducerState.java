@@ -1,6 +1,7 @@
 package io.tollgate.kafka.broker;
 
 import io.tollgate.kafka.pack.ProducerMap;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.LongPredicate;
 
@@ -38,6 +39,9 @@ public interface ProducerState {
 
     /** Tells Kafka's metric ProducerIdCount that the agent has added or removed entries. */
     void publishCount();
+
+    /** Returns Kafka's exception for a failed disk, after which a client tries another leader. */
+    RuntimeException storageError(IOException cause);
 
     /**
      * Removes the verifications that began before this time of the wall clock.

@@ -11,16 +11,16 @@ public enum Capability {
     THROTTLE,
     /** Count the state against the heap's budget. */
     COUNT,
-    /** All that loses nothing: pack entries, split snapshots, and remove idle sensors. */
+    /** All that loses nothing: pack entries, move them to disk, split snapshots, and remove idle sensors. */
     PACK,
-    /** Remove entries and verifications sooner than Kafka would. */
-    FORGET,
+    /** Remove idle verifications sooner than Kafka would. */
+    DROP_VERIFICATIONS,
     /** Refuse requests while the heap is in danger. */
     REFUSE;
 
-    private static final Set<Capability> NEED_BUDGET = Set.of(COUNT, PACK, FORGET, REFUSE);
+    private static final Set<Capability> NEED_BUDGET = Set.of(COUNT, PACK, DROP_VERIFICATIONS, REFUSE);
     private static final Set<Capability> NEED_ENGINE = Set.of(WATCH, THROTTLE, REFUSE);
-    private static final Set<Capability> TO_FIT_INTO_HEAP = Set.of(COUNT, PACK, FORGET);
+    private static final Set<Capability> TO_FIT_INTO_HEAP = Set.of(COUNT, PACK);
 
     /** On a running broker that lacks nothing. */
     static Set<Capability> of(Mode mode) {
@@ -44,7 +44,7 @@ public enum Capability {
             allowed.removeAll(NEED_BUDGET);
         }
         // The disks may hold more than the heap can, and a stored mode arrives after the loads.
-        if (phase == Phase.LOADING && (allowed.contains(PACK) || conditions.hasPacked())) {
+        if (phase == Phase.LOADING && conditions.hasPacked()) {
             allowed.addAll(TO_FIT_INTO_HEAP);
         }
         if (!conditions.fits()) {

@@ -73,6 +73,10 @@ public enum Misfit {
             List.of(Part.DESCRIBE_PRODUCERS),
             "Tollgate does not shorten the answer to DescribeProducers: unsupported Kafka version",
             "It lists all packed entries, so describing a flooded partition can fill the heap"),
+    FAILED_LOADS(
+            List.of(Part.FAILED_LOADS),
+            "Tollgate cannot fail a single log directory at startup: unsupported Kafka version",
+            "If a disk can neither take nor give back packed entries, the whole startup fails"),
     CLEANER_BUFFER(
             List.of(Part.CLEANER_BUFFER),
             "Tollgate does not keep room for the log cleaner's buffer: unsupported Kafka version",
@@ -91,7 +95,7 @@ public enum Misfit {
     METADATA(
             List.of(Part.METADATA),
             "Tollgate cannot read the cluster's metadata: unsupported Kafka version",
-            "A follower may take producers for idle while too few replicas are in sync, and a transaction may be"
+            "RemovalIdleSeconds may be too high after too few replicas were in sync, and a transaction may be"
                     + " charged for partitions that do not exist"),
     TRANSACTIONAL_IDS_IN_BUDGET(
             List.of(Part.TRANSACTIONAL_IDS_IN_BUDGET),

@@ -45,8 +45,6 @@ public enum Setting {
     MODE("producer.id.quota.mode", "enforce", Range.word(Mode.values())),
     /** The share of the JVM's largest heap for producer state. 0: it has no limit. */
     HEAP_SHARE("producer.id.quota.heap.share", "0.25", Range.decimal(0, 0.9, "share of the broker's heap")),
-    /** Only the last resort forgets a producer that was used within this time. */
-    MIN_IDLE("producer.id.quota.min.idle.ms", "900000", Range.whole(0, 2_592_000_000L, "milliseconds")),
     /** The longest time that a client is told to wait. */
     MAX_THROTTLE("producer.id.quota.max.throttle.ms", "30000", Range.whole(1, 86_400_000, "milliseconds")),
     /**
@@ -80,12 +78,12 @@ public enum Setting {
 
     /** Whether kafka-configs can change it while the broker runs. */
     boolean isDynamic() {
-        return this == MODE || this == RATE || this == HEAP_SHARE || this == MIN_IDLE;
+        return this == MODE || this == RATE || this == HEAP_SHARE;
     }
 
     /** Whether only the heap's budget uses it. */
     boolean isOfHeap() {
-        return this == HEAP_SHARE || this == MIN_IDLE;
+        return this == HEAP_SHARE;
     }
 
     /** The valid values with their unit, such as {@code "3 to 64 (layers)"}. */

@@ -56,14 +56,17 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("HeapFix", budget.diagnostics::fix);
         beans.attribute("PackedEntries", budget.usage::packedEntries);
         beans.attribute("PackedBytes", budget.usage::packed);
+        beans.attribute("StoredEntries", budget.usage::storedEntries);
+        beans.attribute("StoreBytes", budget.usage::storeBytes);
+        beans.attribute("StoreWrittenBytes", budget.storeFiles::writtenBytes);
+        beans.attribute("StoreBlocked", () -> budget.storeFiles.isBlocked() ? 1L : 0L);
+        beans.attribute("PackedFileBytes", budget.disks()::bytes);
         beans.attribute("Unpacked", budget.usage::unpacks);
         beans.attribute("HeapStep", budget.steps::highest);
         beans.attribute("HeapStepTaken", budget.steps::highestTaken);
         beans.attribute("HeapNextStep", budget.forecaster::nextStep);
         beans.attribute("HeapNextStepSeconds", budget.forecaster::nextStepInSeconds);
-        beans.attribute("Forgotten", budget.forgetter::entries);
-        beans.attribute("ForgottenEarly", budget.forgetter::early);
-        beans.attribute("ForgottenIdleSeconds", () -> Math.floorDiv(budget.forgetter.latestIdleMs(), 1_000L));
+        beans.attribute("Forgotten", budget.loads()::lost);
         beans.attribute("RemovalIdleSeconds", () -> Math.floorDiv(budget.removal.idleMs(), 1_000L));
         beans.attribute("HeapRefusals", guard::refusalsDecided);
         beans.attribute("RefusedForHeap", guard::refusalsSent);
@@ -103,20 +106,19 @@ public final class BudgetMember implements AutoCloseable {
         Policy before = budget.planner.policy();
         budget.configure(settings);
         Policy after = budget.planner.policy();
-        if (!after.limits().equals(before.limits()) || after.minIdleMs() != before.minIdleMs()) {
+        if (!after.limits().equals(before.limits())) {
             AgentLog.notice(
                     after.isOn()
                             ? "Tollgate's heap budget is now "
                                     + StepMessages.megabytes(after.limits().budget())
-                                    + ", and producers are idle after " + StepMessages.time(after.minIdleMs())
                             : "Tollgate's heap budget is now off, so producer state can fill the heap");
             warnIfUnbounded(after);
         }
     }
 
     private void warnIfUnbounded(Policy policy) {
-        if (policy.limits().lastResort() >= budget.jvm.heapBytes()) {
-            AgentLog.warn("Tollgate's heap budget is too large: the heap would be full before the last step begins,"
+        if (policy.limits().ceiling() >= budget.jvm.heapBytes()) {
+            AgentLog.warn("Tollgate's heap budget is too large: the heap would be full before refusals take effect,"
                     + " so a flood can still run this broker out of memory. Lower " + Setting.HEAP_SHARE.key
                     + ", or remove it");
         }

@@ -73,7 +73,7 @@ public final class CleanerBuffer {
     synchronized void hold() {
         Policy policy = policyInForce.get();
         boolean mayHold = isExpected && !isSettled && policy.allows(Capability.PACK);
-        if (mayHold && stockBytes.getAsLong() > policy.evictionLimits().budget()) {
+        if (mayHold && stockBytes.getAsLong() > policy.loadLimits().budget()) {
             isSettled = true;
             KafkaLimits kafka = policy.kafka();
             long spareBytes = jvm.heapBytes() - jvm.workingBytes() - kafka.cleanerBytes();

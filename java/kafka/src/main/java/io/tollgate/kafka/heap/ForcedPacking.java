@@ -12,6 +12,9 @@ final class ForcedPacking {
     /** The bytes of entries that may stay unpacked, whatever the budget. Null outside tests. */
     private static final Long UNPACKED_BYTES = Long.getLong("tollgate.test.unpacked.bytes");
 
+    /** Whether all packed entries move to disk, also within the stock limit. */
+    private static final boolean MOVES_ALL = Boolean.getBoolean("tollgate.test.store");
+
     private static final long TICK_MS = 20;
 
     private ForcedPacking() {}
@@ -26,8 +29,9 @@ final class ForcedPacking {
                 plan.usage(),
                 unpacked,
                 plan.canGrowUnpackedLimit(),
-                plan.evictionTiers(),
+                MOVES_ALL ? new Plan.SizeLimit(0, 0, 0) : plan.packedLimit(),
                 plan.sensorLimit(),
+                plan.pinned(),
                 plan.rateLimitedKinds(),
                 plan.pools());
     }

@@ -7,11 +7,12 @@ import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.snapshot.Disks;
+import io.tollgate.kafka.heap.snapshot.Mover;
 import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
-import io.tollgate.kafka.heap.snapshot.SavedClocks;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
 import io.tollgate.kafka.heap.snapshot.SnapshotShares;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
+import io.tollgate.kafka.heap.snapshot.StoreFiles;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.Coordinators;
@@ -20,7 +21,6 @@ import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.Forecaster;
-import io.tollgate.kafka.heap.steps.Forgetter;
 import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.heap.steps.Merger;
 import io.tollgate.kafka.heap.steps.Packer;
@@ -39,7 +39,7 @@ import java.util.function.BooleanSupplier;
  * The root object of the heap budget, of which each JVM has one. It creates and connects the
  * components, and has no rule of its own. No component refers back to it.
  *
- * <p>It runs the <i>background thread</i> ({@code tollgate-heap}), which counts, packs and evicts.
+ * <p>It runs the <i>background thread</i> ({@code tollgate-heap}), which counts, packs and moves entries.
  * That thread runs from the first broker's startup to the last broker's shutdown. So Kafka's
  * command line tools, which may load the agent too, get no thread.
  */
@@ -55,7 +55,8 @@ public final class HeapBudget {
     final Forecaster forecaster;
     final Coordinators coordinators;
     final Packer packer;
-    final Forgetter forgetter;
+    final Mover mover;
+    final StoreFiles storeFiles;
     final Refuser refuser;
     final Sensors sensors;
     final RemovalEstimate removal;
@@ -90,38 +91,38 @@ public final class HeapBudget {
         TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
         diagnostics = new HeapDiagnostics(jvm, planner, brokers, logs, usage, ledger, parts);
         steps = new StepReporter(planner, diagnostics);
-        forecaster = new Forecaster(brokers, logs, usage, diagnostics, steps);
+        forecaster = new Forecaster(brokers, logs, diagnostics, steps);
         coordinators = new Coordinators(brokers, logs, usage, this::wake, parts);
-        UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, ledger, coordinators, diagnostics);
+        UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, coordinators, diagnostics);
         packer = new Packer(jvm, planner, logs, usage, steps);
-        forgetter = new Forgetter(jvm, planner, logs, usage, steps, oldProducers::record);
+
         merger = new Merger(planner, logs, usage, stockLimit);
         refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
         sensors = new Sensors(usage, jvm, steps, planner, parts);
         space = new DiskSpace(jvm, logs, usage, shares);
         disks = new Disks(jvm, planner, logs, space, canPack, faults::add);
-        SavedClocks clocks = new SavedClocks(jvm, logs, space, faults::add);
+        storeFiles = new StoreFiles(jvm, space, faults::add);
+        mover = new Mover(jvm, planner, logs, usage, stockLimit, storeFiles, steps);
         cleanerBuffer =
                 new CleanerBuffer(jvm, () -> planner.latest(Phase.LOADING).policy(), usage::allAsUnpacked);
         events = new LogEvents(
                 jvm,
                 planner,
-                brokers,
                 logs,
                 usage,
                 packer,
-                forgetter,
+                mover,
                 refuser,
                 shares,
                 disks,
-                clocks,
+                storeFiles,
                 oldProducers,
                 cleanerBuffer,
                 this::wake,
                 faults);
         snapshots = new Snapshots(jvm, planner, logs, usage, stockLimit, shares, disks, space);
         loads = new SnapshotLoads(
-                planner, logs, usage, shares, disks, packer, forgetter, oldProducers, cleanerBuffer::hold);
+                planner, logs, usage, shares, disks, packer, mover, oldProducers, cleanerBuffer::hold);
         removal = new RemovalEstimate(planner, logs, snapshots);
         tick = new Tick(
                 jvm,
@@ -130,11 +131,10 @@ public final class HeapBudget {
                 counter,
                 packer,
                 merger,
-                forgetter,
+                mover,
                 refuser,
                 sensors,
                 snapshots,
-                clocks,
                 removal,
                 steps,
                 forecaster,

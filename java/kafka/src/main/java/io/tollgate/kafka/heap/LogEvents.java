@@ -6,14 +6,13 @@ import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.snapshot.Disks;
-import io.tollgate.kafka.heap.snapshot.SavedClocks;
+import io.tollgate.kafka.heap.snapshot.Mover;
 import io.tollgate.kafka.heap.snapshot.SnapshotShares;
-import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.snapshot.StoreFiles;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
-import io.tollgate.kafka.heap.steps.Forgetter;
 import io.tollgate.kafka.heap.steps.Packer;
 import io.tollgate.kafka.heap.steps.Refuser;
 import io.tollgate.kafka.heap.steps.StepMessages;
@@ -22,31 +21,31 @@ import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.seen.OldProducers;
+import java.io.IOException;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
  * Receives the events of Kafka's logs, such as a new entry or a truncation, on Kafka's own threads.
  * Each event updates the totals of producer state ({@link Usage}) at once. A large change also
- * renews the {@link Plan}, which says what to pack, evict and refuse.
+ * renews the {@link Plan}, which says what to pack, move to disk and refuse.
  *
- * <p>The background thread does nearly all packing and eviction. But a log that is being loaded or
+ * <p>The background thread does nearly all packing and moving. But a log that is being loaded or
  * replicated can fill the heap faster than that thread frees it. Then the thread that adds the
- * entries <i>assists</i>: it packs and evicts too.
+ * entries <i>assists</i>: it packs and moves entries too.
  */
 public final class LogEvents implements TrackedLog.Listener {
     private final Jvm jvm;
     private final Planner planner;
-    private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
     private final Packer packer;
-    private final Forgetter forgetter;
+    private final Mover mover;
     private final Refuser refuser;
     private final SnapshotShares shares;
     private final Disks disks;
-    private final SavedClocks clocks;
+    private final StoreFiles storeFiles;
     private final OldProducers oldProducers;
     private final CleanerBuffer cleanerBuffer;
     private final Runnable wakeBackgroundThread;
@@ -59,30 +58,29 @@ public final class LogEvents implements TrackedLog.Listener {
     LogEvents(
             Jvm jvm,
             Planner planner,
-            Brokers brokers,
             TrackedLogs logs,
             Usage usage,
             Packer packer,
-            Forgetter forgetter,
+            Mover mover,
             Refuser refuser,
             SnapshotShares shares,
             Disks disks,
-            SavedClocks clocks,
+            StoreFiles storeFiles,
             OldProducers oldProducers,
             CleanerBuffer cleanerBuffer,
             Runnable wakeBackgroundThread,
             Faults faults) {
         this.jvm = jvm;
         this.planner = planner;
-        this.brokers = brokers;
+
         this.logs = logs;
         this.usage = usage;
         this.packer = packer;
-        this.forgetter = forgetter;
+        this.mover = mover;
         this.refuser = refuser;
         this.shares = shares;
         this.disks = disks;
-        this.clocks = clocks;
+        this.storeFiles = storeFiles;
         this.oldProducers = oldProducers;
         this.cleanerBuffer = cleanerBuffer;
         this.wakeBackgroundThread = wakeBackgroundThread;
@@ -96,24 +94,25 @@ public final class LogEvents implements TrackedLog.Listener {
      *     TrackedLog}
      */
     public TrackedLog created(Function<ProducerMap.Owner, ProducerState> newState) {
-        TrackedLog log = logs.create(newState, this);
-        clocks.load(log);
-        return log;
+        return logs.create(newState, this);
     }
 
     /**
      * Handles a log whose producer state Kafka has finished loading.
      *
      * @param lock the lock with which Kafka guards that state from now on
+     * @param failDirectory takes the log's directory offline
      */
-    public void opened(TrackedLog log, Object lock, BooleanSupplier isCompacted) {
+    public void opened(TrackedLog log, Object lock, Consumer<IOException> failDirectory) {
         // If one constructor of the log calls another, the hook runs twice.
         if (log.isOpen()) {
             return;
         }
-        logs.opened(log, lock, isCompacted);
+        logs.opened(log, lock, failDirectory);
         oldProducers.opened(log);
         packer.assistAfterLoad(planner.current(Phase.LOADING), log);
+        mover.assistAfterLoad(log);
+        storeFiles.tidyLater(log);
         disks.opened(log);
         reportLoad(log);
         if (log.size().entries() > 0) {
@@ -132,7 +131,7 @@ public final class LogEvents implements TrackedLog.Listener {
         if (log.size().packedEntries() > 0 && all >= 10 * logged && loggedEntries.compareAndSet(logged, all)) {
             AgentLog.info("Tollgate has loaded " + log.size().packedEntries() + " packed entries of "
                     + log.state().topic() + "-" + log.state().partition() + ". So far the broker has " + all + ", in "
-                    + StepMessages.megabytes(usage.packed()) + ". PackedEntries in JMX has the final count");
+                    + StepMessages.megabytes(usage.packed()) + " of heap. PackedEntries in JMX has the final count");
         }
     }
 
@@ -157,11 +156,7 @@ public final class LogEvents implements TrackedLog.Listener {
      */
     public void added(TrackedLog log, long producerId) {
         assert log.mayChange();
-        // Do this in mode off too. Otherwise a later mode would take a day of replicated entries
-        // for active ones.
-        if (log.isOpen()) {
-            log.observeSyncIfDue(brokers, jvm);
-        }
+
         Plan plan = planner.current(log.phase());
         if (!oldProducers.isOn() && !plan.policy().isOn()) {
             return;
@@ -174,10 +169,15 @@ public final class LogEvents implements TrackedLog.Listener {
         }
         usage.addEntries(entries);
         refuser.chargeEntry(log, producerId);
-        long packedBytes = packer.assist(plan, log);
-        forgetter.assist(log, packedBytes);
+        assist(plan, log);
         if (log.isLoading()) {
             cleanerBuffer.hold();
+        }
+    }
+
+    private void assist(Plan plan, TrackedLog log) {
+        if (packer.assist(plan, log) > 0) {
+            mover.assist(log);
         }
     }
 
@@ -198,7 +198,7 @@ public final class LogEvents implements TrackedLog.Listener {
             if (plan.policy().isOn()) {
                 logs.touch(log);
                 log.count();
-                packer.assist(plan, log);
+                assist(plan, log);
             }
             return plan.canGrowUnpackedLimit();
         } catch (Throwable e) {
@@ -252,6 +252,7 @@ public final class LogEvents implements TrackedLog.Listener {
             return;
         }
         log.count();
+        storeFiles.tidyLater(log);
         disks.cleanLater(log);
     }
 
@@ -282,8 +283,6 @@ public final class LogEvents implements TrackedLog.Listener {
         assert log.mayChange();
         if (log.isOpen() && planner.policy().isOn()) {
             countTransactions(log);
-            log.observeSyncIfDue(brokers, jvm);
-            forgetter.assist(log, log.addBegun());
         }
     }
 

@@ -2,13 +2,12 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.snapshot.Mover;
 import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
-import io.tollgate.kafka.heap.snapshot.SavedClocks;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.steps.Forecaster;
-import io.tollgate.kafka.heap.steps.Forgetter;
 import io.tollgate.kafka.heap.steps.Merger;
 import io.tollgate.kafka.heap.steps.Packer;
 import io.tollgate.kafka.heap.steps.Refuser;
@@ -19,7 +18,7 @@ import io.tollgate.kafka.seen.OldProducers;
 
 /**
  * One pass of the background thread, called a <i>tick</i>: it measures producer state, decides what
- * to do about it (the {@link Plan}), packs, evicts and reports. Only the background thread uses
+ * to do about it (the {@link Plan}), packs, moves entries to disk and reports. Only the background thread uses
  * this class, and it holds no lock between those actions.
  */
 final class Tick {
@@ -37,11 +36,11 @@ final class Tick {
     private final UsageCounter counter;
     private final Packer packer;
     private final Merger merger;
-    private final Forgetter forgetter;
+    private final Mover mover;
     private final Refuser refuser;
     private final Sensors sensors;
     private final Snapshots snapshots;
-    private final SavedClocks clocks;
+
     private final RemovalEstimate removal;
     private final StepReporter steps;
     private final Forecaster forecaster;
@@ -57,11 +56,10 @@ final class Tick {
             UsageCounter counter,
             Packer packer,
             Merger merger,
-            Forgetter forgetter,
+            Mover mover,
             Refuser refuser,
             Sensors sensors,
             Snapshots snapshots,
-            SavedClocks clocks,
             RemovalEstimate removal,
             StepReporter steps,
             Forecaster forecaster,
@@ -73,11 +71,11 @@ final class Tick {
         this.counter = counter;
         this.packer = packer;
         this.merger = merger;
-        this.forgetter = forgetter;
+        this.mover = mover;
         this.refuser = refuser;
         this.sensors = sensors;
         this.snapshots = snapshots;
-        this.clocks = clocks;
+
         this.removal = removal;
         this.steps = steps;
         this.forecaster = forecaster;
@@ -100,15 +98,15 @@ final class Tick {
             sampleIfDue(planner.renew(), nowMs);
             packer.tick(planner.current());
             // The newly packed entries lower the limit on unpacked ones, so more packing may be
-            // due. That must not wait for the next tick, because eviction can take long.
+            // due. That must not wait for the next tick, because moving entries can take long.
             packer.tick(planner.current());
             merger.tick(policy);
-            forgetter.tick(planner.current());
+            mover.tick(planner.current());
         }
         Plan plan = planner.renew();
         sensors.tick(plan);
         snapshots.tick(policy);
-        clocks.tick();
+
         steps.tick(policy, jvm.nowMs());
         forecaster.tick(plan, jvm.nowMs());
         boolean hasBacklog = oldProducers.catchUp();
@@ -116,7 +114,7 @@ final class Tick {
     }
 
     /**
-     * Advances each log's idle clock, which tells how long its entries have been idle. It also
+     * Samples each log's end offset, which tells how long its entries have been idle. It also
      * removes outdated bookkeeping about clients and logs. This method takes each log's lock, so it
      * works only once per {@link Policy#sampleIntervalMs}.
      */
@@ -129,10 +127,10 @@ final class Tick {
         long elapsedMs = Math.min(nowMs - sampledMs, 4 * policy.sampleIntervalMs());
         sampledMs = nowMs;
         counter.sampleLogs(policy, elapsedMs, nowMs);
-        refuser.sweep(policy, nowMs);
+        refuser.sweep(plan, nowMs);
         snapshots.sweep();
         removal.update(nowMs);
-        forgetter.removeIdleVerifications(plan);
+        counter.removeIdleVerifications(plan);
     }
 
     private long dueInMs(Plan plan) {

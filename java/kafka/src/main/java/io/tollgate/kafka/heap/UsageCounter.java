@@ -1,17 +1,16 @@
 package io.tollgate.kafka.heap;
 
-import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Coordinators;
-import io.tollgate.kafka.heap.state.IdleClock;
 import io.tollgate.kafka.heap.state.RecentGrowth;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.state.Usage.TickReadings;
 import io.tollgate.kafka.heap.steps.HeapDiagnostics;
+import io.tollgate.kafka.heap.steps.IdleVerifications;
 import io.tollgate.kafka.jvm.Jvm;
 
 /**
@@ -26,7 +25,7 @@ final class UsageCounter {
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
-    private final Ledger ledger;
+
     private final Coordinators coordinators;
     private final HeapDiagnostics diagnostics;
 
@@ -43,14 +42,13 @@ final class UsageCounter {
             Brokers brokers,
             TrackedLogs logs,
             Usage usage,
-            Ledger ledger,
             Coordinators coordinators,
             HeapDiagnostics diagnostics) {
         this.jvm = jvm;
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
-        this.ledger = ledger;
+
         this.coordinators = coordinators;
         this.diagnostics = diagnostics;
     }
@@ -70,23 +68,24 @@ final class UsageCounter {
             if (countsAll || log.size().transactionBytes() > 0) {
                 log.count();
             }
-            // Mode off takes no samples, so only this call notices that a replica has caught up.
-            if (!policy.isOn() && log.isCatchingUp()) {
-                log.observeSync(brokers, jvm.wallMs());
-            }
         }
     }
 
     /**
-     * Records each log's end offset in its {@link IdleClock}, and measures the log's producer
+     * Records each log's end offset with its time, and measures the log's producer
      * state.
      */
     void sampleLogs(Policy policy, long elapsedMs, long nowMs) {
         for (TrackedLog log : logs.open()) {
-            log.observeSync(brokers, jvm.wallMs());
-            log.observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), policy.minIdleMs());
+
+            log.observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), policy.windowMs());
             log.verifications().endRequestsBefore(nowMs - policy.verificationMs());
         }
+    }
+
+    /** Removes the idle verifications of all logs, if the plan calls for that. */
+    void removeIdleVerifications(Plan plan) {
+        IdleVerifications.remove(plan, logs.open(), jvm.wallMs());
     }
 
     /**
@@ -100,11 +99,9 @@ final class UsageCounter {
         long unpacked = usage.unpacks();
         usage.set(new TickReadings(
                 unpacked - unpacks.within(Plan.WORKING_SET_WINDOW_MS, unpacked, nowMs),
-                ledger.admittedEntryBytes(latest.policy(), nowMs),
                 maxReplicas,
                 failoverFactor,
-                isHeapNearlyFull,
-                ledger.takeHasHeavyTransactionalProducer()));
+                isHeapNearlyFull));
         diagnostics.observe(latest.policy(), nowMs);
     }
 

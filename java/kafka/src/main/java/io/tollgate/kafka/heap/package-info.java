@@ -1,16 +1,14 @@
 /**
  * Keeps producer state within a share of the heap, the <i>budget</i>. Above the budget, entries are
- * packed, which loses nothing. If the packed entries exceed it too, three harmful <i>steps</i>
- * follow: the agent evicts idle entries, refuses new producers, and at last evicts active entries.
- * {@link io.tollgate.kafka.heap.policy.Plan} defines the terms, and docs/design.md gives the
- * reasons.
+ * packed and then moved to disk, which loses nothing. New producers are refused only for state that
+ * cannot leave the heap. {@link io.tollgate.kafka.heap.policy.Plan} defines the terms, and
+ * docs/design.md gives the reasons.
  *
  * <p>The subpackages do the work: {@code policy} decides, {@code state} counts, {@code steps} acts,
- * and {@code snapshot} saves and loads. Three classes here call them, one for each source of
- * events: {@link Tick} for the background thread, {@link LogEvents} for Kafka's logs, and {@link
- * HeapGuard} for requests. {@link HeapBudget} connects all these, and {@link BudgetMember} joins a
- * broker to it.
+ * and {@code snapshot} uses the disks. Three classes here call them, one for each source of events:
+ * {@link Tick} for the background thread, {@link LogEvents} for Kafka's logs, and {@link HeapGuard}
+ * for requests. {@link HeapBudget} connects all these, and {@link BudgetMember} joins a broker to it.
  *
- * <p>{@link io.tollgate.kafka.heap.steps.Forgetter} explains the order of the locks.
+ * <p>{@link io.tollgate.kafka.heap.state.TrackedLog} explains the order of the locks.
  */
 package io.tollgate.kafka.heap;

@@ -6,6 +6,7 @@ import io.tollgate.kafka.broker.KafkaProducerState;
 import io.tollgate.kafka.broker.KafkaSettings;
 import io.tollgate.kafka.broker.KafkaTopics;
 import io.tollgate.kafka.broker.LastRecords;
+import io.tollgate.kafka.broker.LogDirectories;
 import io.tollgate.kafka.broker.SlicedRecords;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -67,7 +68,7 @@ public final class HeapCallbacks {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {
             log.ended().follow(() -> HighWatermarks.of(kafkasLog));
-            budget().events().opened(log, lock, () -> LastRecords.isCompacted(kafkasLog));
+            budget().events().opened(log, lock, cause -> LogDirectories.fail(kafkasLog, cause));
         }
     }
 
@@ -75,6 +76,14 @@ public final class HeapCallbacks {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {
             budget().events().closed(log);
+        }
+    }
+
+    /** Closes the files of a log's store. Kafka has taken the log's last snapshot, or takes none. */
+    public static void hasClosed(Object manager) {
+        TrackedLog log = Managers.logOf(manager);
+        if (log != null) {
+            log.withLock(log.state().producers().store()::close);
         }
     }
 
@@ -160,7 +169,7 @@ public final class HeapCallbacks {
         }
         LastBatches entries;
         synchronized (lock) {
-            entries = log.state().producers().lastBatches();
+            entries = log.state().producers().lastBatches(lock);
         }
         return LastRecords.of(entries, kafkasLog);
     }

@@ -24,6 +24,7 @@ final class Hooks {
             case ENDED_TRANSACTIONS -> List.of(new EndedTransactionHook());
             case BACKGROUND_SYNC -> List.of(new FlushHook());
             case DESCRIBE_PRODUCERS -> List.of(new DescribeHook());
+            case FAILED_LOADS -> List.of(new LoaderHook());
             case CLEANER_BUFFER -> List.of(new CleanerHook());
         };
     }

@@ -4,6 +4,7 @@ import static net.bytebuddy.matcher.ElementMatchers.isConstructor;
 import static net.bytebuddy.matcher.ElementMatchers.namedOneOf;
 
 import io.tollgate.kafka.broker.LastRecords;
+import io.tollgate.kafka.broker.LogDirectories;
 import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
@@ -31,6 +32,9 @@ final class LogHook implements Hook {
     public List<AsmVisitorWrapper> advice(KafkaClassFile log) throws Unsupported {
         log.field(STATE, ProducerStateHook.MANAGER);
         log.field("lock", "java.lang.Object");
+        // LogDirectories calls these two.
+        log.method("parentDir", "()Ljava/lang/String;");
+        log.method("logDirFailureChannel", "()Lorg/apache/kafka/storage/internals/log/LogDirFailureChannel;");
         String map = log.name().equals(SINCE_4_1) ? "java.util.Map" : "scala.collection.mutable.Map";
         return List.of(
                 FaultHandler.around(OpenedAdvice.class).on(isConstructor()),
@@ -45,7 +49,7 @@ final class LogHook implements Hook {
 
     @Override
     public List<Class<?>> adapters(KafkaClassFile log) {
-        return List.of(LastRecords.class);
+        return List.of(LastRecords.class, LogDirectories.class);
     }
 
     private static final class OpenedAdvice {
@@ -90,12 +94,18 @@ final class LogHook implements Hook {
                 HeapCallbacks.closed(manager);
             }
         }
+
+        @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
+        static void exit(@Advice.FieldValue(STATE) Object manager) {
+            HeapCallbacks.hasClosed(manager);
+        }
     }
 
     private static final class ClosedAdvice {
         @Advice.OnMethodEnter(suppress = Throwable.class)
         static void enter(@Advice.FieldValue(STATE) Object manager) {
             HeapCallbacks.closed(manager);
+            HeapCallbacks.hasClosed(manager);
         }
     }
 }

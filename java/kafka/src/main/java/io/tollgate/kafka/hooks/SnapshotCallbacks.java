@@ -18,8 +18,7 @@ import java.util.Map;
 
 /**
  * Called when Kafka writes, reads, syncs or deletes a producer snapshot. Public only because
- * Kafka's package calls it. Writing and reading throw only what Kafka's own code would, for
- * Kafka's own file.
+ * Kafka's package calls it. Writing and reading throw only what Kafka's own code would for Kafka's own file, unless the log's store has failed.
  */
 public final class SnapshotCallbacks {
     private SnapshotCallbacks() {}
@@ -34,10 +33,13 @@ public final class SnapshotCallbacks {
             boolean syncsNow = sync || !InstalledAgent.features().isApplied(Feature.BACKGROUND_SYNC);
             return budget().snapshots().write(log, file.toPath(), syncsNow) ? null : entries;
         } catch (RuntimeException | LinkageError e) {
+            if (log.hasFailed()) {
+                throw e;
+            }
             budget().addFault(e);
             // Kafka's writer does not truncate the file, so it must be empty in either case.
             PackedFolder.leaveEmpty(file.toPath());
-            if (log.state().producers().packed().isEmpty()) {
+            if (log.state().producers().packedCount() == 0) {
                 return entries;
             }
             // Kafka's writer would unpack all entries at once.
@@ -76,6 +78,9 @@ public final class SnapshotCallbacks {
         } catch (DamagedException e) {
             throw KafkaEntries.unusableSnapshot("Snapshot is corrupt: " + e.getMessage());
         } catch (RuntimeException | LinkageError e) {
+            if (search.hasStoreFailed()) {
+                throw e;
+            }
             budget().addFault(e);
             SplitSnapshot snapshot = SplitSnapshot.open(file.toPath());
             if (snapshot == null || !snapshot.isSplit()) {

@@ -68,7 +68,7 @@ record StartupLog(HeapBudget budget, String node) {
     }
 
     private String whatGoesOn(Settings settings, boolean hasBudget) {
-        if (allowed(settings, hasBudget).contains(Capability.FORGET)) {
+        if (allowed(settings, hasBudget).contains(Capability.PACK)) {
             return "The heap stays protected (" + budget + ")";
         }
         return "Producer state can fill the heap (mode " + settings.mode().word() + ")";

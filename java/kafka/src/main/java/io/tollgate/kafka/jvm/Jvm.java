@@ -20,6 +20,9 @@ import java.util.function.LongSupplier;
 
 /** The heap, the clocks, the disks and the threads. Tests bring their own. */
 public interface Jvm {
+    /** The time that counts as recent, in milliseconds. */
+    long WINDOW_MS = 900_000;
+
     /**
      * The old generation.
      *
@@ -36,6 +39,11 @@ public interface Jvm {
      */
     default long workingBytes() {
         return 48L << 20;
+    }
+
+    /** Returns {@link #WINDOW_MS}. Tests on real brokers shorten it with a system property. */
+    default long windowMs() {
+        return Math.max(1_000, Long.getLong("tollgate.test.window.ms", WINDOW_MS));
     }
 
     Reading afterCollection();

@@ -98,7 +98,7 @@ final class BlockFormat {
      * @throws DamagedException if the bytes are not a valid block
      */
     static List<PackedEntry> decode(byte[] bytes) {
-        Reader in = new Reader(bytes);
+        Reader in = new Reader(bytes, 0);
         long[] ids = new long[in.count()];
         for (int i = 0; i < ids.length; i++) {
             ids[i] = (i == 0 ? 0 : ids[i - 1]) + in.unsigned();
@@ -116,9 +116,9 @@ final class BlockFormat {
         return entries;
     }
 
-    /** Returns the index of this producer's entry in a block, or -1. Decodes only the IDs. */
-    static int indexOf(byte[] bytes, long producerId) {
-        Reader in = new Reader(bytes);
+    /** Returns the index of a producer's entry in the block that begins at {@code at}, or -1. Decodes only the IDs. */
+    static int indexOf(byte[] bytes, int at, long producerId) {
+        Reader in = new Reader(bytes, at);
         int count = in.count();
         long id = 0;
         for (int i = 0; i < count; i++) {
@@ -128,6 +128,18 @@ final class BlockFormat {
             }
         }
         return -1;
+    }
+
+    /** Returns the number of entries in the block that begins at {@code at}. */
+    static int countAt(byte[] bytes, int at) {
+        return new Reader(bytes, at).count();
+    }
+
+    /** Returns the first producer ID of the block that begins at {@code at}. */
+    static long firstIdAt(byte[] bytes, int at) {
+        Reader in = new Reader(bytes, at);
+        in.count();
+        return in.unsigned();
     }
 
     private static final class Writer {
@@ -247,8 +259,9 @@ final class BlockFormat {
         private long offset;
         private long timeMs;
 
-        Reader(byte[] bytes) {
+        Reader(byte[] bytes, int position) {
             this.bytes = bytes;
+            this.position = position;
         }
 
         int count() {

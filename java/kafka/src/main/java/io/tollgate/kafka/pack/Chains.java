@@ -24,6 +24,12 @@ public final class Chains {
      * an earlier one with the same producer ID.
      */
     public interface Sink {
+        /** Returns the log's empty store, which adopts the chain's full file. */
+        EntryStore store();
+
+        /** Whether an entry of the adopted file belongs in the store. If not, it has expired. */
+        boolean keeps(PackedEntry entry);
+
         void add(Block block);
 
         /**
@@ -48,17 +54,14 @@ public final class Chains {
     }
 
     /**
-     * Passes the entries of a snapshot's chain to the sink, beginning with the full file. Passes
-     * nothing unless all files of the chain have the right checksum.
+     * Passes a snapshot's chain to the sink, beginning with the full file, whose entries stay on disk. Passes nothing unless all files of the chain have the right checksum.
      */
     public void read(SplitSnapshot snapshot, Sink sink) throws UnusableFileException {
         List<PackedFile> chain = chainOf(snapshot.fileId());
         Collections.reverse(chain);
         for (PackedFile file : chain) {
-            try (PackedFileReader in = new PackedFileReader(file)) {
-                for (Block block = in.takeBlock(); block != null; block = in.takeBlock()) {
-                    add(block, file, snapshot.fileId().offset(), sink);
-                }
+            try {
+                read(file, snapshot.fileId().offset(), sink);
             } catch (IOException | DamagedException e) {
                 throw unusable(file.path(), e);
             }
@@ -67,18 +70,25 @@ public final class Chains {
     }
 
     /**
-     * Passes a block of {@code file} to the sink, for loading the snapshot at {@code offset}. A
-     * base is newer than that snapshot, so it can have entries from after that offset. The sink is
-     * told to remove those producers.
+     * Passes a file to the sink, for loading the snapshot at {@code offset}. A base is newer than
+     * that snapshot, so it can have entries from after that offset. Those producers get no entry.
      */
-    private static void add(Block block, PackedFile file, long offset, Sink sink) {
+    private static void read(PackedFile file, long offset, Sink sink) throws IOException {
         boolean isOwnFullFile = file.isFull() && file.id().offset() == offset;
-        if (isOwnFullFile || block.transactionalCount() == 0 && !block.hasNonTransactionalFrom(offset)) {
-            sink.add(block);
+        if (file.isFull() && file.isSorted()) {
+            sink.store().adopt(file, entry -> (isOwnFullFile || entry.existedAt(offset)) && sink.keeps(entry));
             return;
         }
-        for (PackedEntry entry : block.entries()) {
-            sink.add(entry.existedAt(offset) ? entry : PackedEntry.tombstone(entry.producerId()));
+        try (PackedFileReader in = new PackedFileReader(file)) {
+            for (Block block = in.takeBlock(); block != null; block = in.takeBlock()) {
+                if (isOwnFullFile || block.transactionalCount() == 0 && block.highestRank(false) < offset) {
+                    sink.add(block);
+                    continue;
+                }
+                for (PackedEntry entry : block.entries()) {
+                    sink.add(entry.existedAt(offset) ? entry : PackedEntry.tombstone(entry.producerId()));
+                }
+            }
         }
     }
 

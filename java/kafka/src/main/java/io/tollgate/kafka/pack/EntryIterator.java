@@ -8,8 +8,7 @@ import java.util.NoSuchElementException;
 
 /**
  * An iterator over the entries that a {@link ProducerMap} had when the iterator was created: first
- * the unpacked ones, then the packed ones from the highest producer ID down. It holds one decoded
- * block at a time. Lookups in the map during the iteration are allowed, and do not affect it.
+ * the unpacked ones, then the packed ones in the heap from the highest producer ID down, and then those on disk. It holds one decoded {@link Chunk} at a time.
  *
  * <p>A packed entry is returned as a copy, so changing it in place does not affect the map.
  */
@@ -18,10 +17,10 @@ final class EntryIterator<E> implements Iterator<Map.Entry<Long, E>> {
     private final ProducerMap.Codec<E> codec;
     private final Iterator<Map.Entry<Long, E>> unpacked;
 
-    // The remaining blocks, and the remaining entries of the current one. Both lists are consumed
+    // The remaining chunks, and the remaining entries of the current one. Both lists are consumed
     // from their ends.
-    private final List<Block> blocks;
-    private List<PackedEntry> blockEntries = List.of();
+    private final List<Chunk> chunks;
+    private List<PackedEntry> chunkEntries = List.of();
 
     private long packedLeft;
     /** The producer ID that {@link #next} returned last. Null at first, and after a removal. */
@@ -31,18 +30,21 @@ final class EntryIterator<E> implements Iterator<Map.Entry<Long, E>> {
             Map<Long, E> map,
             ProducerMap.Codec<E> codec,
             List<Map.Entry<Long, E>> unpacked,
-            PackedEntries packed,
+            List<Chunk> chunks,
             int maxPacked) {
         this.map = map;
         this.codec = codec;
         this.unpacked = unpacked.iterator();
-        this.blocks = packed.blocks();
-        this.packedLeft = Math.min(packed.count(), maxPacked);
+        this.chunks = chunks;
+        this.packedLeft = maxPacked;
     }
 
     @Override
     public boolean hasNext() {
-        return unpacked.hasNext() || packedLeft > 0;
+        while (!unpacked.hasNext() && chunkEntries.isEmpty() && packedLeft > 0 && !chunks.isEmpty()) {
+            chunkEntries = chunks.remove(chunks.size() - 1).entries();
+        }
+        return unpacked.hasNext() || packedLeft > 0 && !chunkEntries.isEmpty();
     }
 
     @Override
@@ -51,13 +53,11 @@ final class EntryIterator<E> implements Iterator<Map.Entry<Long, E>> {
             Map.Entry<Long, E> entry = unpacked.next();
             return toMapEntry(entry.getKey(), entry.getValue());
         }
-        if (packedLeft == 0) {
+        if (!hasNext()) {
             throw new NoSuchElementException();
         }
-        if (blockEntries.isEmpty()) {
-            blockEntries = blocks.remove(blocks.size() - 1).entries();
-        }
-        PackedEntry entry = blockEntries.remove(blockEntries.size() - 1);
+
+        PackedEntry entry = chunkEntries.remove(chunkEntries.size() - 1);
         packedLeft--;
         return toMapEntry(entry.producerId(), codec.fromPacked(entry));
     }

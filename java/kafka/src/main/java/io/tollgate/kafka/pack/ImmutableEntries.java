@@ -1,29 +1,41 @@
 package io.tollgate.kafka.pack;
 
 import java.util.AbstractCollection;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * An immutable copy of all producer entries of a log. Each producer is either among the unpacked
- * entries or among the packed ones.
+ * An immutable copy of all producer entries of a log. Each producer is in one of the three parts.
  *
  * @param unpacked copies of the entries that are not packed, least recently used first
- * @param packed the packed entries, which are immutable and so need no copy
+ * @param packed the packed entries in the heap, which are immutable and so need no copy
+ * @param stored the extents of each run of the {@link EntryStore}. They are readable only while the
+ *     log's lock is held
+ * @param storedCount the number of live entries in those extents
  */
-public record ImmutableEntries(List<PackedEntry> unpacked, PackedEntries packed) {
+public record ImmutableEntries(
+        List<PackedEntry> unpacked, PackedEntries packed, List<List<Chunk>> stored, long storedCount) {
     public long count() {
-        return unpacked.size() + packed.count();
+        return unpacked.size() + packed.count() + storedCount;
     }
 
-    /** Returns a view of all entries, the unpacked ones first. It decodes one block at a time. */
+    /** Returns the chunks of all packed entries in a new list: those on disk, then the others. */
+    List<Chunk> chunks() {
+        List<Chunk> chunks = new ArrayList<>();
+        stored.forEach(chunks::addAll);
+        chunks.addAll(packed.blocks());
+        return chunks;
+    }
+
+    /** Returns a view of all entries, the unpacked ones first. It decodes one chunk at a time. */
     Collection<PackedEntry> all() {
         return new AbstractCollection<>() {
             @Override
             public Iterator<PackedEntry> iterator() {
-                Stream<PackedEntry> ofPacked = packed.blocks().stream().flatMap(block -> block.entries().stream());
+                Stream<PackedEntry> ofPacked = chunks().stream().flatMap(chunk -> chunk.entries().stream());
                 return Stream.concat(unpacked.stream(), ofPacked).iterator();
             }
 

@@ -6,6 +6,9 @@ import java.util.stream.LongStream;
 /**
  * The producer epoch and the last offset of each entry of a log at one moment. It copies 18 bytes
  * for each unpacked entry, and shares the immutable packed ones. It is not thread-safe.
+ *
+ * <p>The files of the {@link EntryStore} may be closed at any time. So if the log has entries on
+ * disk, a producer that is not in the copy is looked up in the log as it is now.
  */
 public final class LastBatches {
     /**
@@ -16,6 +19,9 @@ public final class LastBatches {
     public record LastBatch(short epoch, long lastOffset) {}
 
     private final PackedEntries packed;
+    private final ProducerMap<?> map;
+    private final Object logLock;
+    private final long storedCount;
     private long[] ids;
     private short[] epochs;
     private long[] offsets;
@@ -26,8 +32,12 @@ public final class LastBatches {
      */
     private boolean isSorted;
 
-    LastBatches(int unpackedCount, PackedEntries packed) {
-        this.packed = packed;
+    LastBatches(ProducerMap<?> map, Object logLock) {
+        this.map = map;
+        this.logLock = logLock;
+        packed = map.packed();
+        storedCount = map.store().entries();
+        int unpackedCount = map.unpackedCount();
         ids = new long[unpackedCount];
         epochs = new short[unpackedCount];
         offsets = new long[unpackedCount];
@@ -41,11 +51,7 @@ public final class LastBatches {
     }
 
     public long count() {
-        return size + packed.count();
-    }
-
-    public boolean contains(long producerId) {
-        return indexOf(producerId) >= 0 || packed.contains(producerId);
+        return size + packed.count() + storedCount;
     }
 
     /** Returns this producer's epoch and last offset, or null if the log had no entry for it. */
@@ -55,14 +61,27 @@ public final class LastBatches {
             return new LastBatch(epochs[index], offsets[index]);
         }
         PackedEntry entry = packed.find(producerId);
+        if (entry == null && storedCount > 0) {
+            synchronized (logLock) {
+                entry = map.peek(producerId);
+            }
+        }
         return entry == null ? null : new LastBatch(entry.epoch(), entry.lastOffset());
     }
 
+    /** Returns the producer IDs. Those on disk are read into the heap. */
     public LongStream producerIds() {
         LongStream ofPacked = packed.blocks().stream()
                 .flatMap(block -> block.entries().stream())
                 .mapToLong(PackedEntry::producerId);
-        return LongStream.concat(Arrays.stream(ids), ofPacked);
+        LongStream ofHeap = LongStream.concat(Arrays.stream(ids), ofPacked);
+        if (storedCount == 0) {
+            return ofHeap;
+        }
+        synchronized (logLock) {
+            long[] current = map.keySet().stream().mapToLong(Long::longValue).toArray();
+            return LongStream.concat(ofHeap, Arrays.stream(current)).distinct();
+        }
     }
 
     private int indexOf(long producerId) {

@@ -22,9 +22,7 @@ import java.util.Queue;
  */
 public final class LeftOut {
     /**
-     * The estimate's safety margin: it assumes only half of the capacity. {@link Selection} works
-     * from a sample, and so may leave out some entries that are newer than the exact boundary. And
-     * a shutdown keeps an earlier snapshot that has most of the capacity.
+     * The estimate's safety margin: it assumes only half of the capacity. The unpacked entries are only sampled, and a shutdown keeps an earlier snapshot that has most of the capacity.
      */
     private static final int SAFETY_DIVISOR = 2;
 
@@ -37,16 +35,16 @@ public final class LeftOut {
     /**
      * A group of {@code count} entries of one kind, whose ranks are at most {@code rank}.
      *
-     * @param block the block that holds these entries, or null if they are unpacked or decoded
+     * @param block the block that holds these entries, or null if they are unpacked, decoded or on disk
      */
     private record Group(long rank, long count, Block block) {}
 
     private final List<Group> nonTransactional = new ArrayList<>();
     private final List<Group> transactional = new ArrayList<>();
-    private final PackedEntries packed;
+    private final List<Chunk> chunks;
 
-    LeftOut(PackedEntries packed) {
-        this.packed = packed;
+    LeftOut(List<Chunk> chunks) {
+        this.chunks = chunks;
     }
 
     /**
@@ -67,10 +65,11 @@ public final class LeftOut {
      * @param capacity the number of entries that a snapshot may have beside its open transactions
      */
     public List<PackedEntry> youngest(long capacity) {
-        for (Block block : packed.blocks()) {
-            transactional.add(new Group(block.newestTimeMs(), block.transactionalCount(), block));
-            nonTransactional.add(
-                    new Group(block.highestNonTransactionalRank(), block.count() - block.transactionalCount(), block));
+        for (Chunk chunk : chunks) {
+            // An extent is readable only under the log's lock.
+            Block block = chunk instanceof Block inHeap ? inHeap : null;
+            transactional.add(new Group(chunk.highestRank(true), chunk.count(true), block));
+            nonTransactional.add(new Group(chunk.highestRank(false), chunk.count(false), block));
         }
         Group ofTransactional = firstBeyond(transactional, true, safePlaces(capacity, nonTransactional));
         Group ofNonTransactional = firstBeyond(nonTransactional, false, safePlaces(capacity, transactional));

@@ -4,17 +4,15 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableSet;
-import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
 
 /**
- * The packed producer entries of one log, as an immutable <i>run</i>: a list of {@link Block}s that
+ * The packed producer entries of one log that are in the heap, as an immutable list of {@link Block}s that
  * is sorted by producer ID. A block encodes up to 128 entries, and a {@link Page} groups up to 128
- * blocks. Each block and page has a {@link Summary}, with which a search can skip it. A change
- * returns a new run, which shares the unchanged blocks and pages with this one.
+ * blocks. A change
+ * returns a new list, which shares the unchanged blocks and pages with this one.
  */
 public final class PackedEntries {
     public static final PackedEntries EMPTY = new PackedEntries(List.of());
@@ -28,7 +26,7 @@ public final class PackedEntries {
     /** A range of producer IDs. Both ends are inclusive. */
     public record Range(long firstId, long lastId) {}
 
-    /** A change to a run. Its methods are called in ascending order of producer IDs. */
+    /** A change to a list. Its methods are called in ascending order of producer IDs. */
     private interface Edit {
         /** Whether this edit may change the page or block that covers these producer IDs. */
         boolean touches(long firstId, long lastId);
@@ -39,14 +37,14 @@ public final class PackedEntries {
          *
          * @param lastId the highest ID that belongs in this block: one below the next block's first
          */
-        void apply(List<PackedEntry> entries, long lastId, RunBuilder result);
+        void apply(List<PackedEntry> entries, long lastId, PagesBuilder result);
     }
 
     private final List<Page> pages;
     private final long count;
     private final long heapBytes;
     /**
-     * The highest producer ID in the run. Kafka assigns IDs in ascending order, so most new
+     * The highest producer ID in the list. Kafka assigns IDs in ascending order, so most new
      * producers are above it, and need no search.
      */
     private final long highestId;
@@ -73,20 +71,9 @@ public final class PackedEntries {
         return count == 0;
     }
 
-    /** Returns the bytes of heap that the run takes, including its pages. */
+    /** Returns the bytes of heap that the list takes, including its pages. */
     public long heapBytes() {
         return heapBytes;
-    }
-
-    /**
-     * Returns an upper bound on the bytes of heap taken by the blocks and pages whose summaries
-     * pass the test {@code matches}. The blocks of a page that fails the test do not count.
-     */
-    public long maxBytesWith(Predicate<Summary> matches) {
-        return pages.stream()
-                .filter(matches)
-                .mapToLong(page -> page.maxBytesWith(matches))
-                .sum();
     }
 
     /** Returns all blocks in a new list, sorted by producer ID. */
@@ -96,29 +83,20 @@ public final class PackedEntries {
         return blocks;
     }
 
-    /**
-     * Returns the blocks whose summaries pass the test {@code matches}. If a page's summary fails
-     * that test, all its blocks are skipped.
-     */
-    public Stream<Block> blocksWith(Predicate<Summary> matches) {
-        return pages.stream()
-                .filter(matches)
-                .flatMap(page -> page.blocks().stream().filter(matches));
-    }
-
-    /**
-     * Returns the entry that expires last, or null if the run is empty. In a tie, the highest
-     * producer ID wins.
-     */
-    public PackedEntry newest() {
-        return newest(pages, Page::newestTimeMs)
-                .flatMap(page -> newest(page.blocks(), Block::newestTimeMs))
-                .flatMap(block -> newest(block.entries(), entry -> Block.forExpiry(entry.lastTimeMs())))
-                .orElse(null);
-    }
-
-    private static <T> Optional<T> newest(List<T> items, ToLongFunction<T> timeMs) {
-        return items.stream().reduce((one, next) -> timeMs.applyAsLong(next) >= timeMs.applyAsLong(one) ? next : one);
+    /** Returns the blocks with the lowest IDs, until they take at least this many bytes of heap. */
+    List<Block> lowest(long bytes) {
+        List<Block> lowest = new ArrayList<>();
+        long sum = 0;
+        for (Page page : pages) {
+            for (Block block : page.blocks()) {
+                if (sum >= bytes) {
+                    return lowest;
+                }
+                lowest.add(block);
+                sum += block.heapBytes();
+            }
+        }
+        return lowest;
     }
 
     public boolean contains(long producerId) {
@@ -126,7 +104,7 @@ public final class PackedEntries {
         return block != null && block.indexOf(producerId) >= 0;
     }
 
-    /** Returns this producer's entry, or null if the run has none. */
+    /** Returns this producer's entry, or null if the list has none. */
     public PackedEntry find(long producerId) {
         Block block = blockOf(producerId);
         int index = block == null ? -1 : block.indexOf(producerId);
@@ -154,7 +132,7 @@ public final class PackedEntries {
     }
 
     /**
-     * Returns a run that also has these entries.
+     * Returns a list that also has these entries.
      *
      * @param added the entries, in any order. Each replaces an earlier entry with its producer ID
      * @throws IllegalArgumentException if an entry has an open transaction
@@ -171,11 +149,11 @@ public final class PackedEntries {
     }
 
     /**
-     * Returns a run that also has the entries of these blocks, like {@link #with}. Blocks are
+     * Returns a list that also has the entries of these blocks, like {@link #with}. Blocks are
      * appended without being decoded, as long as each has only IDs above all earlier ones.
      */
     PackedEntries withBlocks(List<Block> added) {
-        RunBuilder result = new RunBuilder();
+        PagesBuilder result = new PagesBuilder();
         pages.forEach(result::add);
         Block last = blockOf(Long.MAX_VALUE);
         List<PackedEntry> others = new ArrayList<>();
@@ -190,9 +168,9 @@ public final class PackedEntries {
         return new PackedEntries(result.build()).with(others);
     }
 
-    /** Returns a run without the blocks that {@code shouldRemove} selects. Decodes no block. */
+    /** Returns a list without the blocks that {@code shouldRemove} selects. Decodes no block. */
     PackedEntries withoutBlocks(Predicate<Block> shouldRemove) {
-        RunBuilder result = new RunBuilder();
+        PagesBuilder result = new PagesBuilder();
         for (Page page : pages) {
             if (page.blocks().stream().anyMatch(shouldRemove)) {
                 page.blocks().stream().filter(shouldRemove.negate()).forEach(result::add);
@@ -204,7 +182,7 @@ public final class PackedEntries {
     }
 
     /**
-     * Returns a run without the entries that {@code shouldRemove} selects within this range of
+     * Returns a list without the entries that {@code shouldRemove} selects within this range of
      * producer IDs.
      *
      * @param shouldRemove called exactly once for each entry in the range
@@ -213,7 +191,7 @@ public final class PackedEntries {
         return edit(new Removal(range, shouldRemove));
     }
 
-    /** Returns a run without the entries of these producer IDs, which may come in any order. */
+    /** Returns a list without the entries of these producer IDs, which may come in any order. */
     PackedEntries without(Collection<Long> producerIds) {
         return producerIds.isEmpty() ? this : edit(new RemovalOfIds(new TreeSet<>(producerIds)));
     }
@@ -224,25 +202,10 @@ public final class PackedEntries {
      * its lock between two ranges.
      */
     public List<Range> ranges(Predicate<Block> matches) {
-        return ranges(page -> true, matches);
-    }
-
-    /**
-     * Returns ranges of producer IDs that cover the blocks whose summaries match. It is faster than
-     * {@link #ranges(Predicate)}, because it can skip whole pages.
-     */
-    public List<Range> rangesWith(Predicate<Summary> matches) {
-        return ranges(matches, matches);
-    }
-
-    private List<Range> ranges(Predicate<Summary> mayMatch, Predicate<? super Block> matches) {
         List<Range> ranges = new ArrayList<>();
         int blocksInLast = BLOCKS_PER_RANGE;
         for (Page page : pages) {
-            if (!mayMatch.test(page)) {
-                blocksInLast = BLOCKS_PER_RANGE;
-                continue;
-            }
+
             for (Block block : page.blocks()) {
                 if (!matches.test(block)) {
                     blocksInLast = BLOCKS_PER_RANGE;
@@ -260,7 +223,7 @@ public final class PackedEntries {
     }
 
     private PackedEntries edit(Edit edit) {
-        RunBuilder result = new RunBuilder();
+        PagesBuilder result = new PagesBuilder();
         if (pages.isEmpty()) {
             edit.apply(List.of(), Long.MAX_VALUE, result);
         }
@@ -276,7 +239,7 @@ public final class PackedEntries {
         return new PackedEntries(result.build());
     }
 
-    private static void edit(Edit edit, List<Block> blocks, long lastIdOfPage, RunBuilder result) {
+    private static void edit(Edit edit, List<Block> blocks, long lastIdOfPage, PagesBuilder result) {
         for (int i = 0; i < blocks.size(); i++) {
             Block block = blocks.get(i);
             long lastId = i + 1 < blocks.size() ? blocks.get(i + 1).firstId() - 1 : lastIdOfPage;
@@ -302,7 +265,7 @@ public final class PackedEntries {
         }
 
         @Override
-        public void apply(List<PackedEntry> entries, long lastId, RunBuilder result) {
+        public void apply(List<PackedEntry> entries, long lastId, PagesBuilder result) {
             for (PackedEntry entry : entries) {
                 long id = entry.producerId();
                 addUpTo(id, result);
@@ -314,7 +277,7 @@ public final class PackedEntries {
             addUpTo(lastId, result);
         }
 
-        private void addUpTo(long lastId, RunBuilder result) {
+        private void addUpTo(long lastId, PagesBuilder result) {
             while (hasNextUpTo(lastId)) {
                 PackedEntry entry = added.get(next++);
                 boolean isReplaced = hasNextUpTo(entry.producerId());
@@ -336,7 +299,7 @@ public final class PackedEntries {
         }
 
         @Override
-        public void apply(List<PackedEntry> entries, long lastId, RunBuilder result) {
+        public void apply(List<PackedEntry> entries, long lastId, PagesBuilder result) {
             for (PackedEntry entry : entries) {
                 if (!touches(entry.producerId(), entry.producerId()) || !shouldRemove.test(entry)) {
                     result.add(entry);
@@ -352,7 +315,7 @@ public final class PackedEntries {
         }
 
         @Override
-        public void apply(List<PackedEntry> entries, long lastId, RunBuilder result) {
+        public void apply(List<PackedEntry> entries, long lastId, PagesBuilder result) {
             entries.stream().filter(entry -> !ids.contains(entry.producerId())).forEach(result::add);
         }
     }

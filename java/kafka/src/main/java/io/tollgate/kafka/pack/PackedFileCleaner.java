@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.LongPredicate;
 
 /**
  * One round of cleaning, which keeps a log's packed files small. The agent keeps Kafka's producer
@@ -29,8 +28,7 @@ import java.util.function.LongPredicate;
  *   <li>It empties the files whose entries have all expired.
  *   <li>It turns each older full file into a <i>delta file</i>, which has only what differs from
  *       the next newer file, its <i>base</i>.
- *   <li>It <i>trims</i> the newest full file, if most of its entries have expired or were forgotten
- *       (evicted). That rewrites the file without them.
+ *   <li>It <i>trims</i> the newest full file, if most of its entries have expired. That rewrites the file without them.
  * </ul>
  *
  * <p>Each step replaces one file by a rename, after the new file and its base are on the disk. So
@@ -45,12 +43,6 @@ public final class PackedFileCleaner {
     public interface Log {
         /** Returns the number of producer entries that the log has now. */
         long entries();
-
-        /**
-         * Returns a test of whether the log still has an entry for a producer ID. Returns null if
-         * the log has never forgotten an entry. The cleaner then keeps all unexpired entries.
-         */
-        LongPredicate survivors();
     }
 
     /** Grants the cleaner disk space for the files that it writes. */
@@ -90,9 +82,6 @@ public final class PackedFileCleaner {
      * which. A base is newer than its delta file, so all files from that offset on must stay.
      */
     private long unknownFrom = Long.MAX_VALUE;
-
-    /** Tests whether the log still has a producer ID. Null until {@link #isLive} first needs it. */
-    private LongPredicate isPresent;
 
     private PackedFileCleaner(PackedFolder folder, View view, Log log, Space space, long nowMs, long expirationMs) {
         this.folder = folder;
@@ -294,8 +283,7 @@ public final class PackedFileCleaner {
 
     /** Whether a full file has far more entries than its log, and a trim may remove some. */
     private boolean needsTrim(PackedFile file) {
-        return file.entries() > TRIM_FACTOR * log.entries()
-                && (file.oldestMs() <= nowMs - expirationMs || log.survivors() != null);
+        return file.entries() > TRIM_FACTOR * log.entries() && file.oldestMs() <= nowMs - expirationMs;
     }
 
     /**
@@ -330,15 +318,8 @@ public final class PackedFileCleaner {
         }
     }
 
-    /** Whether an entry has neither expired nor been forgotten, so that a rewrite must keep it. */
     private boolean isLive(PackedEntry entry) {
-        if (isPresent == null) {
-            // The log is asked after the directory was listed. So if it lacks an entry of these
-            // files, it has removed that entry.
-            LongPredicate survivors = log.survivors();
-            isPresent = survivors != null ? survivors : id -> true;
-        }
-        return !entry.isExpired(nowMs, expirationMs) && isPresent.test(entry.producerId());
+        return !entry.isExpired(nowMs, expirationMs);
     }
 
     private PackedFile replace(PackedFile file, FileId base, Rewrite.Body body) throws IOException {

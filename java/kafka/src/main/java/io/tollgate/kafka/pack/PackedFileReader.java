@@ -53,12 +53,15 @@ final class PackedFileReader implements Closeable {
 
     /** Returns the next block and moves past it, or returns null at the end of the file. */
     Block takeBlock() throws IOException {
-        if (nextBlock == null) {
-            return null;
-        }
-        Block block = Block.load(nextBlock);
+        byte[] bytes = takeBytes();
+        return bytes == null ? null : Block.load(bytes);
+    }
+
+    /** Like {@link #takeBlock}, but returns the block's bytes as they are in the file. */
+    byte[] takeBytes() throws IOException {
+        byte[] bytes = nextBlock;
         readAhead();
-        return block;
+        return bytes;
     }
 
     /** Returns the next entry without moving past it, or null at the end of the file. */

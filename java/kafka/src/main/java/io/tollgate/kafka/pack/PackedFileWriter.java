@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
 
@@ -27,6 +28,7 @@ final class PackedFileWriter implements Closeable {
     /** The entries that were added, but are not yet encoded in a block. */
     private final List<PackedEntry> pending = new ArrayList<>();
 
+    private Consumer<Block> onBlock = block -> {};
     private long entries;
     private long bodyBytes;
     private long oldestMs = Long.MAX_VALUE;
@@ -58,6 +60,11 @@ final class PackedFileWriter implements Closeable {
         return PackedFile.HEADER_BYTES + counter.bodyBytes;
     }
 
+    /** Passes each further block to the listener, once it is written. */
+    void onBlock(Consumer<Block> listener) {
+        onBlock = listener;
+    }
+
     void add(PackedEntry entry) throws IOException {
         pending.add(entry);
         if (pending.size() == BlockFormat.MAX_ENTRIES) {
@@ -83,6 +90,13 @@ final class PackedFileWriter implements Closeable {
         bodyBytes += Integer.BYTES + block.bytes().length;
         entries += block.count();
         oldestMs = Math.min(oldestMs, block.oldestTimeMs());
+        onBlock.accept(block);
+    }
+
+    /** Writes the remaining entries, but no header. */
+    void flush() throws IOException {
+        closeBlock();
+        out.flush();
     }
 
     /**
@@ -92,8 +106,7 @@ final class PackedFileWriter implements Closeable {
      * @param sync whether to force the file to the disk
      */
     PackedFile finish(FileId id, FileId base, boolean sync) throws IOException {
-        closeBlock();
-        out.flush();
+        flush();
         PackedFile written = new PackedFile(
                 path, PackedFile.VERSION, id, base, entries, oldestMs, bodyBytes, (int) checksum.getValue());
         FileParts.write(written.header(), file, 0);

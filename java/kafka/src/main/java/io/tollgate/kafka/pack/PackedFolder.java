@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -71,6 +72,8 @@ public final class PackedFolder {
     private volatile boolean mayHaveFiles;
     /** The cached result of {@link #segmentsToRecover()}, or 0 before the first call. */
     private volatile int segmentsToRecover;
+
+    private volatile long bytes;
 
     /**
      * A counter of the times that a file name was reused for a new file. Each reuse outdates all
@@ -345,6 +348,17 @@ public final class PackedFolder {
      */
     public synchronized void close() {
         isClosed = true;
+    }
+
+    /** Returns the size in bytes of the packed files, as of the latest {@link #measure}. */
+    public long bytes() {
+        return bytes;
+    }
+
+    /** Reads the size of the packed files. */
+    public void measure() {
+        File[] files = directory.get().toFile().listFiles((parent, name) -> name.endsWith(".tollgate"));
+        bytes = files == null ? 0 : Arrays.stream(files).mapToLong(File::length).sum();
     }
 
     /** Lists the directory. */

@@ -2,6 +2,8 @@ package io.tollgate.kafka.pack;
 
 import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.pack.PackedEntries.Range;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.AbstractMap;
 import java.util.AbstractSet;
 import java.util.ArrayDeque;
@@ -17,13 +19,11 @@ import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.function.Function;
-import java.util.function.Predicate;
 
 /**
  * Replaces the map from producer ID to entry in Kafka's {@code ProducerStateManager}. An entry is
  * either <i>unpacked</i>, as Kafka's own object, or <i>packed</i>: compressed without loss. A
- * lookup unpacks the entry, so Kafka finds each entry as it left it. The agent may also
- * <i>forget</i> (evict) packed entries before they expire.
+ * lookup unpacks the entry, so Kafka finds each entry as it left it. Packed entries are in the heap, or on disk in the {@link EntryStore}.
  *
  * <p>Kafka changes an entry in place just after it has looked it up. So only a thread that holds
  * the log's lock may {@link #pack}. The map has a monitor, too, because tiered storage clears it
@@ -68,13 +68,11 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Decides how many entries may be unpacked. The map calls these methods without holding its
-     * monitor. They must not throw.
+     * Decides how many entries may be unpacked, and hears of errors. Its methods must not throw.
      */
     public interface Owner {
         /**
-         * Called just before a lookup unpacks an entry. The owner may pack other entries in this
-         * call.
+         * Called just before a lookup unpacks an entry. The map does not hold its monitor, so the owner may pack other entries in this call.
          *
          * @return whether there is capacity for one more unpacked entry. If not, the entry gets
          *     unpacked anyway, but is usually probationary
@@ -86,10 +84,17 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
          * includes. Only a thread that answers DescribeProducers has a limit.
          */
         int maxListed();
+
+        /**
+         * Reports that the store has failed, and returns the exception that Kafka is to get. The
+         * caller may hold any lock.
+         */
+        RuntimeException failed(IOException cause);
     }
 
     private final Codec<E> codec;
     private final Owner owner;
+    private final EntryStore store;
 
     /** The unpacked entries by producer ID, the least recently used first. */
     @GuardedBy("this")
@@ -111,13 +116,12 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private int largestSize;
 
     /**
-     * The timestamp of the newest entry that a stock broker would still have, but that this map has
-     * forgotten or could not load. It is {@link #NOTHING_MISSING} if there is no such entry.
+     * The timestamp of the newest entry that a stock broker would still have, but that this map could not load. It is {@link #NOTHING_MISSING} if there is no such entry.
      */
     @GuardedBy("this")
     private long newestMissingMs = NOTHING_MISSING;
 
-    /** The packed entries. The field is volatile so that {@link #packed()} needs no lock. */
+    /** The packed entries in the heap. The field is volatile so that {@link #packed()} needs no lock. */
     @GuardedBy("this")
     private volatile PackedEntries packed = PackedEntries.EMPTY;
 
@@ -125,11 +129,13 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     @GuardedBy(GuardedBy.LOG_LOCK)
     private boolean isExpiring;
 
-    private volatile boolean hasForgotten;
+    /** Why the map takes no further producers, or null if it does. */
+    private volatile IOException failure;
 
     public ProducerMap(Codec<E> codec, Owner owner) {
         this.codec = codec;
         this.owner = owner;
+        this.store = new EntryStore(owner::failed);
     }
 
     public Owner owner() {
@@ -165,17 +171,21 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
 
     /** Unpacks this producer's entry if it is packed. Returns the entry, or null if it has none. */
     private synchronized E unpack(Long producerId) {
-        List<PackedEntry> found = new ArrayList<>(1);
-        PackedEntries rest = packed.without(new Range(producerId, producerId), found::add);
-        if (found.isEmpty()) {
+        List<PackedEntry> inHeap = new ArrayList<>(1);
+        PackedEntries rest =
+                packed.contains(producerId) ? packed.without(new Range(producerId, producerId), inHeap::add) : packed;
+        PackedEntry found = inHeap.isEmpty() ? store.find(producerId) : inHeap.get(0);
+        if (found == null) {
             return unpacked.get(producerId);
         }
-        E entry = codec.fromPacked(found.get(0));
+        E entry = codec.fromPacked(found);
         try {
             unpacked.put(producerId, entry);
-        } catch (OutOfMemoryError e) {
-            // A hash map grows its table after it has added the entry, which must not be in both
-            // parts.
+            if (inHeap.isEmpty()) {
+                store.remove(producerId);
+            }
+        } catch (RuntimeException | OutOfMemoryError e) {
+            // The entry must not be in two places. A hash map adds it before it grows its table.
             unpacked.remove(producerId);
             throw e;
         }
@@ -184,7 +194,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     private boolean isPacked(Object key) {
-        return !packed.isEmpty() && key instanceof Long producerId && packed.contains(producerId);
+        requireNoFailure();
+        return key instanceof Long producerId && (packed.contains(producerId) || store.find(producerId) != null);
     }
 
     @Override
@@ -211,12 +222,12 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
 
     @Override
     public synchronized int size() {
-        return (int) Math.min(Integer.MAX_VALUE, unpacked.size() + packed.count());
+        return (int) Math.min(Integer.MAX_VALUE, unpacked.size() + packedCount());
     }
 
     /**
      * Whether this map would be empty on a broker without the agent. Unlike {@link #size}, this
-     * method counts a forgotten entry as present until it would have expired.
+     * method counts an entry that could not be loaded as present until it would have expired.
      *
      * <p>Kafka relies on the answer when it truncates the log. A truncation can remove the record
      * that commits or aborts a transaction, so that the transaction is open again. Kafka notices
@@ -228,7 +239,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     /**
-     * Notes that the agent has removed, or could not load, an entry with this timestamp. {@link
+     * Notes that the agent could not load an entry with this timestamp. {@link
      * #isEmpty} then returns false until that entry would have expired.
      */
     public synchronized void noteMissing(long timeMs) {
@@ -242,28 +253,63 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         probationaryIds = new ArrayDeque<>(0);
         largestSize = 0;
         packed = PackedEntries.EMPTY;
+        store.clear();
     }
 
     public synchronized int unpackedCount() {
         return unpacked.size();
     }
 
-    /** Sets {@link #hasForgotten()}. Call this before removing entries that have not expired. */
-    public void noteForgetting() {
-        hasForgotten = true;
+    /** Returns the packed entries in the heap, which are immutable. Takes no lock. */
+    public PackedEntries packed() {
+        return packed;
+    }
+
+    public EntryStore store() {
+        return store;
+    }
+
+    /** Returns the number of packed entries, in the heap and on disk. Takes no lock. */
+    public long packedCount() {
+        return packed.count() + store.entries();
     }
 
     /**
-     * Whether this map has ever forgotten an entry. If so, the log's snapshots may have unexpired
-     * entries that the map no longer has.
+     * Moves the packed entries with the lowest IDs to disk. If this method throws, they stay in the
+     * heap. The caller must hold the log's lock.
+     *
+     * @param heapBytes about how much heap to free
+     * @param disk one of Kafka's {@code log.dirs}
+     * @return the bytes that were written
      */
-    public boolean hasForgotten() {
-        return hasForgotten;
+    public synchronized long moveToDisk(long heapBytes, Path disk) throws IOException {
+        List<Block> blocks = packed.lowest(heapBytes);
+        if (blocks.isEmpty()) {
+            return 0;
+        }
+        long lastId = blocks.get(blocks.size() - 1).lastId();
+        PackedEntries rest = packed.withoutBlocks(block -> block.lastId() <= lastId);
+        long written = store.add(blocks, disk);
+        packed = rest;
+        return written;
     }
 
-    /** Returns the current packed entries, which are immutable. Takes no lock. */
-    public PackedEntries packed() {
-        return packed;
+    /** Lets each further load, and each lookup of an entry that is not unpacked, fail. */
+    public void fail(IOException cause) {
+        failure = cause;
+    }
+
+    private void requireNoFailure() {
+        if (failure != null) {
+            throw owner.failed(failure);
+        }
+    }
+
+    /** Returns a copy of this producer's entry, or null. The caller must hold the log's lock. */
+    synchronized PackedEntry peek(long producerId) {
+        E entry = unpacked.get(producerId);
+        PackedEntry inHeap = entry != null ? codec.toPacked(entry) : packed.find(producerId);
+        return inHeap != null ? inHeap : store.find(producerId);
     }
 
     /**
@@ -330,6 +376,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
      * producer ID. The map must have no unpacked entry with one of these IDs.
      */
     public synchronized void addPacked(List<PackedEntry> entries) {
+        requireNoFailure();
+        store.removeAll(entries.stream().mapToLong(PackedEntry::producerId));
         packed = packed.with(entries);
     }
 
@@ -338,32 +386,20 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
      * replaces a packed one with its producer ID, and no unpacked entry may have that ID.
      */
     public synchronized void addBlocks(List<Block> blocks) {
+        store.removeAll(blocks.stream()
+                .filter(block -> store.reaches(block.firstId()))
+                .flatMap(block -> block.entries().stream())
+                .mapToLong(PackedEntry::producerId));
         packed = packed.withBlocks(blocks);
     }
 
     /**
      * Removes the packed entries of these producer IDs while a snapshot is loaded, because they do
-     * not belong to that snapshot. Unlike forgotten entries, they no longer count for {@link
-     * #isEmpty}.
+     * not belong to that snapshot.
      */
     public synchronized void removePacked(List<Long> producerIds) {
+        store.removeAll(producerIds.stream().mapToLong(Long::longValue));
         packed = packed.without(producerIds);
-    }
-
-    /**
-     * Removes the packed entries that {@code shouldRemove} selects within this range of producer
-     * IDs. {@link #isEmpty} returns false until the removed entries would have expired.
-     *
-     * @param shouldRemove called exactly once for each packed entry in the range
-     */
-    public synchronized void removePacked(Range range, Predicate<PackedEntry> shouldRemove) {
-        packed = packed.without(range, entry -> {
-            boolean isRemoved = shouldRemove.test(entry);
-            if (isRemoved) {
-                noteMissing(entry.lastTimeMs());
-            }
-            return isRemoved;
-        });
     }
 
     /**
@@ -375,9 +411,12 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         isExpiring = true;
         synchronized (this) {
             packed = packed.withoutBlocks(block -> block.hasFullyExpired(nowMs, expirationMs));
+            store.expire(nowMs - expirationMs);
         }
         for (Range range : packed.ranges(block -> block.mayHaveExpired(nowMs, expirationMs))) {
-            removePacked(range, entry -> entry.isExpired(nowMs, expirationMs));
+            synchronized (this) {
+                packed = packed.without(range, entry -> entry.isExpired(nowMs, expirationMs));
+            }
         }
         synchronized (this) {
             if (newestMissingMs <= nowMs - expirationMs) {
@@ -397,15 +436,20 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     public synchronized ImmutableEntries freeze() {
         List<PackedEntry> copies = new ArrayList<>(unpacked.size());
         unpacked.values().forEach(entry -> copies.add(codec.toPacked(entry)));
-        return new ImmutableEntries(copies, packed);
+        synchronized (store) {
+            while (store.sweepNext()) {
+                // A snapshot needs the exact number of entries.
+            }
+            return new ImmutableEntries(copies, packed, store.chunks(), store.entries());
+        }
     }
 
     /**
      * Returns a compact copy of each producer's epoch and last offset, as Kafka's log cleaner needs
      * them. The caller must hold the log's lock.
      */
-    public synchronized LastBatches lastBatches() {
-        LastBatches batches = new LastBatches(unpacked.size(), packed);
+    public synchronized LastBatches lastBatches(Object logLock) {
+        LastBatches batches = new LastBatches(this, logLock);
         unpacked.values().forEach(entry -> batches.add(codec.toPacked(entry)));
         return batches;
     }
@@ -416,7 +460,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
      * must hold the log's lock.
      */
     public synchronized LeftOut leftOut() {
-        LeftOut leftOut = new LeftOut(packed);
+        LeftOut leftOut = new LeftOut(chunks());
         int stride = 1 + unpacked.size() / SAMPLE_SIZE;
         int passed = 0;
         for (Iterator<E> entries = unpacked.values().iterator(); entries.hasNext(); ) {
@@ -457,7 +501,11 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     private synchronized EntryIterator<E> newIterator(int maxPacked) {
-        return new EntryIterator<>(this, codec, new ArrayList<>(unpacked.entrySet()), packed, maxPacked);
+        return new EntryIterator<>(this, codec, new ArrayList<>(unpacked.entrySet()), chunks(), maxPacked);
+    }
+
+    private List<Chunk> chunks() {
+        return new ImmutableEntries(List.of(), packed, store.chunks(), 0).chunks();
     }
 
     /** A live view of the map's keys, values or entries. Its user must hold the log's lock. */
@@ -490,8 +538,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         }
 
         /**
-         * Returns a spliterator of unknown size. A stream must not rely on {@link #size}, because
-         * another thread can remove packed entries without the log's lock.
+         * Returns a spliterator of unknown size. A stream must not rely on {@link #size}, which can include expired entries on disk.
          */
         @Override
         public Spliterator<T> spliterator() {
@@ -500,7 +547,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
 
         @Override
         public int size() {
-            long listed = Math.min(packed.count(), owner.maxListed());
+            long listed = Math.min(packedCount(), owner.maxListed());
             return (int) Math.min(Integer.MAX_VALUE, unpackedCount() + listed);
         }
     }

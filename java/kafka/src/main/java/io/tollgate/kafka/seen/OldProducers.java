@@ -10,8 +10,10 @@ import io.tollgate.kafka.pack.PackedEntry;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -91,6 +93,7 @@ public final class OldProducers {
     /** The value that {@link #seen} had when the background thread began its current log. */
     private SeenProducers seenAtStart;
 
+    private Iterator<long[]> storedIds = Collections.emptyIterator();
     private final Deque<Supplier<List<PackedEntry>>> chunksToRecord = new ArrayDeque<>();
 
     /**
@@ -192,7 +195,7 @@ public final class OldProducers {
     public void loaded(Log log) {
         if (isOn()
                 && (log.entries() > MAX_RECORDED_AT_LOAD
-                        || !log.state().producers().packed().isEmpty())) {
+                        || log.state().producers().packedCount() > 0)) {
             backlog.add(log);
         }
     }
@@ -249,12 +252,22 @@ public final class OldProducers {
             if (chunksToRecord.isEmpty() && !beginNextLog()) {
                 return false;
             }
-            for (PackedEntry entry : chunksToRecord.removeFirst().get()) {
-                record(recording, entry.producerId());
+            for (long producerId : nextIds()) {
+                record(recording, producerId);
                 recorded++;
             }
         }
         return true;
+    }
+
+    /** Returns the next IDs of the current log. Those on disk are the oldest, and come first. */
+    private long[] nextIds() {
+        if (storedIds.hasNext()) {
+            return storedIds.next();
+        }
+        return chunksToRecord.removeFirst().get().stream()
+                .mapToLong(PackedEntry::producerId)
+                .toArray();
     }
 
     private boolean beginNextLog() {
@@ -271,6 +284,7 @@ public final class OldProducers {
             return false;
         }
         ImmutableEntries entries = recording.freeze();
+        storedIds = recording.state().producers().store().producerIds();
         entries.packed().blocks().forEach(block -> chunksToRecord.add(block::entries));
         // Unpacked entries are the newest. They come last, because a full table evicts the oldest.
         List<PackedEntry> unpacked = entries.unpacked();

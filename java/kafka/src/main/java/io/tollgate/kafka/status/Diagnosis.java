@@ -9,35 +9,12 @@ import java.util.concurrent.TimeUnit;
 final class Diagnosis {
     private static final long NEAR_LIMIT_PERCENT = 70;
     private static final long SOON_SECONDS = TimeUnit.DAYS.toSeconds(3);
-    /** HeapStep outlasts its step by the idle time. Below this, the gauge shows that it is over. */
+    /** HeapStep outlasts its step by 15 minutes. Below this, the gauge shows that it is over. */
     private static final long AT_LIMIT_PERCENT = 90;
 
     private static final String SET_PACK = "producer.id.quota.mode=pack";
     private static final String FIND_CLIENT =
             "Earlier lines name the client: search server.log* on the partitions' leaders for 'WARN Tollgate'.";
-
-    private enum Step {
-        FORGET_IDLE(Health.WARNING, "forget", "forgot", "idle producers"),
-        REFUSE(Health.CRITICAL, "refuse", "refused", "new producers"),
-        FORGET_ACTIVE(Health.CRITICAL, "forget", "forgot", "active producers");
-
-        final Health health;
-        final String present;
-        final String past;
-        final String due;
-
-        Step(Health health, String verb, String pastVerb, String whom) {
-            this.health = health;
-            this.present = verb + "s " + whom;
-            this.past = pastVerb + " " + whom + " lately";
-            this.due = "would " + verb + " " + whom;
-        }
-
-        /** @return null if there is none */
-        static Step of(long heapStep) {
-            return heapStep == 0 ? null : values()[(int) Math.min(heapStep, values().length) - 1];
-        }
-    }
 
     private final Reading reading;
     private final String mode;
@@ -70,28 +47,37 @@ final class Diagnosis {
                             + " Then run this command again.");
             return;
         }
-        Step taken = Step.of(reading.count("HeapStepTaken"));
-        Step due = enforces ? null : Step.of(reading.count("HeapStep"));
+        boolean refuses = reading.count("HeapStepTaken") > 0;
+        boolean wouldRefuse = !enforces && reading.count("HeapStep") > 0;
         boolean wouldPack = mode.equals("observe") && reading.count("HeapUsedBytes") > reading.count("HeapBudgetBytes");
-        if (taken != null) {
-            checkTaken(taken);
+        boolean isBlocked = reading.count("StoreBlocked") > 0;
+        if (isBlocked) {
+            now.add("cannot move producers to disk");
+            advise(Health.CRITICAL, "Search server.log for 'Tollgate cannot move producers': it names the disk.");
         }
-        if (due != null || wouldPack) {
-            now.add(due != null ? due.due : "would pack producers");
+        if (refuses) {
+            checkRefusals();
+        } else if (wouldRefuse || wouldPack) {
+            now.add(wouldRefuse ? "would refuse new producers" : "would pack producers");
             warnOfLeak();
-            advise(Health.WARNING, "Mode " + mode + " does not bound the heap. " + nextMode(due));
-        } else if (taken == null && reading.count("PackedEntries") > 0) {
+            advise(Health.WARNING, "Mode " + mode + " does not bound the heap. " + nextMode());
+        } else if (isBlocked) {
+            warnOfLeak();
+        } else if (reading.count("StoredEntries") > 0) {
+            now.add("keeps producers on disk");
+            warnOfLeak();
+        } else if (reading.count("PackedEntries") > 0) {
             now.add("keeps producers packed");
             advise(Health.OK, fix());
-        } else if (taken == null) {
+        } else {
             now.add("watches");
         }
         if (reading.count("HeapLimitPercent") >= NEAR_LIMIT_PERCENT) {
             warnOfLeak();
         }
         Long seconds = reading.number("HeapNextStepSeconds");
-        if (seconds != null && seconds < SOON_SECONDS && reading.count("HeapStep") < 2) {
-            now.add((reading.count("HeapStep") == 0 ? "limit" : "refusals") + " in about " + time(seconds));
+        if (seconds != null && seconds < SOON_SECONDS && reading.count("HeapStep") == 0) {
+            now.add("limit in about " + time(seconds));
             warnOfLeak();
         }
     }
@@ -100,32 +86,33 @@ final class Diagnosis {
         return reading.count("HeapLimitPercent") >= AT_LIMIT_PERCENT;
     }
 
-    private void checkTaken(Step step) {
+    private void checkRefusals() {
         warnOfLeak();
-        if (!enforces || !isAtLimit()) {
-            now.add(step.past);
+        if (!isAtLimit()) {
+            now.add("refused new producers lately");
             return;
         }
-        now.add(step.present);
-        if (step.health == Health.CRITICAL) {
-            advise(
-                    Health.CRITICAL,
-                    "To stop refusing and forgetting at once, set " + SET_PACK
-                            + " (docs/troubleshooting.md). The heap can then fill, so stop the client next.");
+        now.add("refuses new producers");
+        // Without refusals, a blocked store would fail its log directory.
+        if (reading.count("StoreBlocked") > 0) {
+            return;
         }
+        advise(
+                Health.CRITICAL,
+                "To stop refusing at once, set " + SET_PACK
+                        + " (docs/troubleshooting.md). The heap can then fill, so stop the client next.");
     }
 
     /** Mode observe cannot tell what enforce would do, because it packs nothing. */
-    private String nextMode(Step due) {
+    private String nextMode() {
         if (mode.equals("observe")) {
             return "Set " + SET_PACK + ", which harms no client. Then run this command again.";
         }
         if (!isAtLimit()) {
             return "Mode enforce does, and the state is below its limit again.";
         }
-        String retries = due == Step.FORGET_ACTIVE ? "any retry" : "a late retry";
-        return "But in mode enforce, " + retries + " could now write a duplicate, and messages could fail. To avoid"
-                + " that, wait until LIMIT is below " + AT_LIMIT_PERCENT + " % before you switch.";
+        return "But in mode enforce, messages could fail now. To avoid that, wait until LIMIT is below "
+                + AT_LIMIT_PERCENT + " % before you switch.";
     }
 
     private void warnOfLeak() {

@@ -17,7 +17,7 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
     static final String HELP = """
             usage: java -jar tollgate-kafka-agent.jar status [OPTION...] [ADDRESS...]
 
-            Prints a verdict, and a row for each broker: how near it is to forgetting or refusing
+            Prints a verdict, and a row for each broker: how near it is to refusing
             producers, who causes that, and what to do. It only reads MBeans.
 
             An ADDRESS is the HOST:PORT of JMX, or a service:jmx: URL. Without one, the command attaches

@@ -33,6 +33,8 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
         "HeapBudgetBytes",
         "HeapUsedBytes",
         "PackedEntries",
+        "StoredEntries",
+        "StoreBlocked",
         "RemovalIdleSeconds",
         "HeapTopKind",
         "HeapTopTopic",

@@ -2,8 +2,6 @@ package io.tollgate.kafka.heap.policy;
 
 import static io.tollgate.kafka.heap.policy.Limits.scale;
 
-import io.tollgate.kafka.heap.policy.Kind.Remedy;
-
 /**
  * The rules for who may still add producer state when the heap is so full that the broker refuses
  * some clients. {@link Ledger} applies these rules.
@@ -21,7 +19,7 @@ import io.tollgate.kafka.heap.policy.Kind.Remedy;
  *
  * @param poolBytes the size of each pool
  */
-public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes) {
+public record AdmissionPools(Policy policy, long poolBytes) {
     /**
      * The size of one pool, as a fraction of the headroom for this broker's own clients. The four
      * pools take 80 %. The rest is for in-flight requests, and for {@link
@@ -34,8 +32,8 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
      * cannot refuse it. So a broker's own clients get the headroom divided by the largest
      * replication factor of the partitions that it leads.
      */
-    static AdmissionPools of(Policy policy, Limits limits, UsageSnapshot usage) {
-        return new AdmissionPools(policy, usage, scale(POOL_RATIO, limits.headroom()) / usage.maxReplicas());
+    static AdmissionPools of(Limits limits, int maxReplicas, Policy policy) {
+        return new AdmissionPools(policy, scale(POOL_RATIO, limits.headroom()) / maxReplicas);
     }
 
     /**
@@ -78,36 +76,11 @@ public record AdmissionPools(Policy policy, UsageSnapshot usage, long poolBytes)
     }
 
     /**
-     * The threshold for a flood of entries, as a fraction of a pool. During a flood, {@link Plan}
-     * evicts idle entries earlier. The value is low enough that this begins while the flooding
-     * client is still light.
-     */
-    private static final double FLOOD_RATIO = LIGHT_CLIENT_RATIO / 2;
-
-    /**
-     * Whether the non-transactional entries that this broker has recently admitted, from all
-     * clients together, exceed a twelfth of a pool.
-     */
-    boolean hasFlood() {
-        return usage.admittedEntryBytes() > scale(FLOOD_RATIO, poolBytes);
-    }
-
-    /**
      * Returns the milliseconds after which a pool gets back the bytes that it has handed out for
-     * this kind of state.
-     *
-     * <p>That is normally the lifetime of such state: the time until an entry is idle, or until
-     * Kafka ends a transaction or a transactional ID.
-     *
-     * <p>A transactional ID lives for days, so a pool would refill too slowly after handing those
-     * out. Until open transactions and IDs fill the heap budget, they therefore get the entries'
-     * shorter time. Evicting idle entries can make up for their memory.
+     * this kind of state. That is the time until Kafka removes such state.
      */
     long refillMs(Kind kind) {
-        long ownMs = policy.windowMs(kind);
-        boolean displacesEntries = kind.remedy == Remedy.NONE
-                && usage.afterFailover().transactionState() < policy.limits().budget();
-        return displacesEntries ? Math.min(ownMs, policy.windowMs()) : ownMs;
+        return policy.lifetimeMs(kind);
     }
 
     /**

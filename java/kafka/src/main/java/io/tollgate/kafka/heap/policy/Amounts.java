@@ -1,12 +1,12 @@
 package io.tollgate.kafka.heap.policy;
 
-import io.tollgate.kafka.heap.policy.Kind.Remedy;
+import java.util.List;
 import java.util.function.ToLongFunction;
 
 /**
  * A number of bytes for each {@link Kind} of state. Immutable.
  *
- * <p><i>Transaction state</i> is what can be neither packed nor evicted: open transactions and
+ * <p><i>Transaction state</i> is what cannot be packed: open transactions and
  * transactional IDs. <i>Incompressible</i> state is what cannot be compressed any further: packed
  * entries and transaction state.
  */
@@ -48,29 +48,20 @@ public final class Amounts {
         return sum;
     }
 
-    /** Returns the kind of incompressible state that takes the most bytes. */
-    public Kind largestIncompressible() {
-        Kind largest = Kind.PACKED;
-        for (Kind kind : Kind.ALL) {
-            if (kind.remedy == Remedy.NONE && of(kind) > of(largest)) {
+    /** Returns the one of these kinds that takes the most bytes. In a tie, the first wins. */
+    public Kind largestOf(List<Kind> kinds) {
+        Kind largest = kinds.get(0);
+        for (Kind kind : kinds) {
+            if (of(kind) > of(largest)) {
                 largest = kind;
             }
         }
         return largest;
     }
 
-    /** Returns the bytes of open transactions and transactional IDs. */
-    long transactionState() {
-        long sum = 0;
-        for (Kind kind : Kind.ALL) {
-            sum += kind.remedy == Remedy.NONE ? of(kind) : 0;
-        }
-        return sum;
-    }
-
     /** Returns the bytes of packed entries and transaction state together. */
     long incompressible() {
-        return of(Kind.PACKED) + transactionState();
+        return of(Kind.PACKED) + of(Kind.TRANSACTIONS) + of(Kind.TRANSACTIONAL_IDS);
     }
 
     /**

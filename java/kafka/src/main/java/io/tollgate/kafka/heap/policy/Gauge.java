@@ -1,45 +1,26 @@
 package io.tollgate.kafka.heap.policy;
 
+import java.util.List;
+
 /**
- * How close the broker is to evicting idle entries or to refusing new state, whichever is nearer.
- * JMX shows it as {@code HeapLimitPercent}. It is only reported, and decides nothing.
+ * How close the broker is to refusing new state. JMX shows it as {@code HeapLimitPercent}. It is
+ * only reported, and decides nothing.
  *
- * @param percent from 0 to 100. It is rounded down, so 100 means that a limit is reached
- * @param kind the kind of state that contributes most to the nearest limit
+ * @param percent from 0 to 100. It is rounded down, so 100 means that the limit is reached
+ * @param kind the kind of state that contributes most
  */
 public record Gauge(long percent, Kind kind) {
-    /**
-     * Returns the gauge for the producer state on which a {@link Plan} is based. Memory that the
-     * agent can free without harm, such as unpacked entries, does not count.
-     */
+    private static final List<Kind> PINNED =
+            List.of(Kind.PACKED, Kind.TRANSACTIONS, Kind.TRANSACTIONAL_IDS, Kind.SENSORS);
+
+    /** Returns the gauge for a {@link Plan}. Only state that cannot leave the heap counts. */
     public static Gauge of(Plan plan) {
-        Limits limits = plan.policy().limits();
-        Amounts state = plan.usage().afterFailover();
-        long evictAbove = plan.idleLimit().bytes();
-        long refusalThreshold = limits.forAdmission(plan.usage()).refusalThreshold();
-        long sensorLimit = plan.sensorLimit().bytes();
-        long activeSensorCap = Plan.sensorCap(limits, plan.usage()) - sensorLimit;
-        return of(state.largestIncompressible(), state.incompressible(), refusalThreshold)
-                .orHigher(of(Kind.PACKED, state.of(Kind.PACKED), evictAbove))
-                .orHigher(of(Kind.SENSORS, state.of(Kind.SENSORS) - sensorLimit, activeSensorCap));
-    }
-
-    private static Gauge of(Kind kind, long bytes, long limit) {
-        return new Gauge(limit <= 0 ? 0 : Math.max(0, Math.min(100, 100 * bytes / limit)), kind);
-    }
-
-    private Gauge orHigher(Gauge other) {
-        return other.percent > percent ? other : this;
-    }
-
-    /**
-     * Returns the action that a plan calls for, numbered as in the JMX attribute {@code HeapStep}:
-     * 2 to refuse new state, 1 to evict idle entries, and 0 for neither.
-     */
-    static int dueStep(Plan plan) {
-        if (!plan.rateLimitedKinds().isEmpty()) {
-            return 2;
+        List<Kind> refused = plan.rateLimitedKinds();
+        if (!refused.isEmpty()) {
+            return new Gauge(100, plan.pinned().largestOf(refused));
         }
-        return plan.usage().current().of(Kind.PACKED) > plan.idleLimit().bytes() ? 1 : 0;
+        long threshold = plan.refusalThreshold();
+        long percent = threshold <= 0 ? 0 : 100 * plan.pinned().of(Kind.ALL) / threshold;
+        return new Gauge(Math.max(0, Math.min(100, percent)), plan.pinned().largestOf(PINNED));
     }
 }

@@ -14,8 +14,7 @@ import java.util.stream.Stream;
  * Decides which clients must wait when the heap is so full that new producer state is limited.
  *
  * <p>It keeps an <i>account</i> for each user and each IP address. Admitted state is <i>charged</i>
- * to both accounts. A charge expires after a <i>window</i> that depends on the {@link Kind} of
- * state. For an entry, that is the time until it is idle and could be evicted. An account is
+ * to both accounts. A charge expires after a <i>window</i> that depends on the {@link Kind} of state ({@link Plan#windowMs}). An account is
  * <i>light</i> if its charges are small compared with the memory that is still free, and otherwise
  * <i>heavy</i>.
  *
@@ -116,18 +115,12 @@ public final class Ledger {
     @GuardedBy("this")
     private final double[] nextAdmissionMs = new double[Kind.ALL.size()];
 
-    @GuardedBy("this")
-    private final SlidingSum nonTransactionalBytes = new SlidingSum();
-
     /**
      * The bytes that each client application has added, for log messages and JMX. Clients choose
      * their own client IDs, so no refusal depends on these counts.
      */
     @GuardedBy("this")
     private final ClientBytes clients = new ClientBytes();
-
-    @GuardedBy("this")
-    private boolean hasHeavyTransactionalProducer;
 
     @GuardedBy("this")
     private int accounts;
@@ -172,16 +165,12 @@ public final class Ledger {
                 delayNextAdmission(amounts, plan, nowMs);
             }
         }
-        if (!requester.isTransactional()) {
-            nonTransactionalBytes.add(
-                    amounts.of(Kind.PACKED), nowMs, plan.policy().windowMs());
-        }
         User user = user(requester.user());
-        user.account.add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
-        address(user, requester.source()).add(amounts, Kind.ALL, plan.policy()::windowMs, nowMs);
+        user.account.add(amounts, Kind.ALL, plan::windowMs, nowMs);
+        address(user, requester.source()).add(amounts, Kind.ALL, plan::windowMs, nowMs);
         for (Kind kind : Kind.ALL) {
             if (amounts.of(kind) > 0) {
-                long periodMs = SlidingSum.longestMs(plan.policy().windowMs(kind));
+                long periodMs = SlidingSum.longestMs(plan.windowMs(kind));
                 clients.add(kind.name(), requester.user(), client, amounts.of(kind), periodMs, nowMs);
             }
         }
@@ -195,10 +184,6 @@ public final class Ledger {
         if (pool != null || !requester.isTransactional()) {
             return pool;
         }
-        // A heavy transactional producer lowers the limits of two eviction tiers. Estimates must
-        // never cause an eviction, so decide without them whether it is heavy.
-        Plan exact = Plan.of(plan.policy(), plan.usage().withoutEstimates());
-        hasHeavyTransactionalProducer |= poolIfLight(requester, amounts, exact, nowMs) == null;
         long spent = spent(poolOfTransactions, plan, nowMs);
         return spent + amounts.of(plan.rateLimitedKinds()) <= plan.pools().poolBytes() ? poolOfTransactions : null;
     }
@@ -215,7 +200,7 @@ public final class Ledger {
 
     private static long recentBytesWith(Amounts amounts, Account account, Plan plan, long nowMs) {
         List<Kind> limited = plan.rateLimitedKinds();
-        return account.recentBytes(limited, plan.policy()::windowMs, nowMs) + amounts.of(limited);
+        return account.recentBytes(limited, plan::windowMs, nowMs) + amounts.of(limited);
     }
 
     /**
@@ -257,23 +242,6 @@ public final class Ledger {
         return nextAdmissionMs[kind.ordinal()];
     }
 
-    /**
-     * Returns the packed size in bytes of the non-transactional entries that were charged within
-     * their window.
-     */
-    public synchronized long admittedEntryBytes(Policy policy, long nowMs) {
-        return nonTransactionalBytes.get(nowMs, policy.windowMs());
-    }
-
-    /**
-     * Returns whether a heavy transactional producer has asked for admission since the last call.
-     */
-    public synchronized boolean takeHasHeavyTransactionalProducer() {
-        boolean hasHad = hasHeavyTransactionalProducer;
-        hasHeavyTransactionalProducer = false;
-        return hasHad;
-    }
-
     private User user(String name) {
         User user = users.get(name);
         if (user == null && tryOpenAccount(true)) {
@@ -309,26 +277,25 @@ public final class Ledger {
     }
 
     /** Removes the accounts that have no charge left within their windows. */
-    public synchronized void sweep(Policy policy, long nowMs) {
+    public synchronized void sweep(Plan plan, long nowMs) {
         clients.sweep(nowMs);
-        users.values().removeIf(user -> user.account.recentBytes(Kind.ALL, policy::windowMs, nowMs) == 0);
+        users.values().removeIf(user -> user.account.recentBytes(Kind.ALL, plan::windowMs, nowMs) == 0);
         accounts = users.size();
         for (User user : users.values()) {
-            user.addresses.values().removeIf(address -> address.recentBytes(Kind.ALL, policy::windowMs, nowMs) == 0);
+            user.addresses.values().removeIf(address -> address.recentBytes(Kind.ALL, plan::windowMs, nowMs) == 0);
             accounts += user.addresses.size();
         }
     }
 
     /** Returns the recent charges of each user for one kind of state, the largest first. */
-    public synchronized List<UserBytes> bytesByUser(Kind kind, Policy policy, long nowMs) {
+    public synchronized List<UserBytes> bytesByUser(Kind kind, Plan plan, long nowMs) {
         List<Kind> kinds = List.of(kind);
         Stream<UserBytes> named = users.entrySet().stream()
                 .map(user -> new UserBytes(
-                        user.getKey(), user.getValue().account.recentBytes(kinds, policy::windowMs, nowMs)));
+                        user.getKey(), user.getValue().account.recentBytes(kinds, plan::windowMs, nowMs)));
         return Stream.concat(
                         named,
-                        Stream.of(
-                                new UserBytes(null, overflowUsers.account.recentBytes(kinds, policy::windowMs, nowMs))))
+                        Stream.of(new UserBytes(null, overflowUsers.account.recentBytes(kinds, plan::windowMs, nowMs))))
                 .filter(user -> user.bytes > 0)
                 .sorted(Comparator.comparingLong(UserBytes::bytes).reversed())
                 .toList();

@@ -3,20 +3,21 @@ package io.tollgate.kafka.heap.policy;
 import io.tollgate.kafka.broker.ObjectSizes;
 
 /**
- * The three sizes of producer state at which the agent acts, in bytes. Each triggers a more harmful
- * action than the one before. {@link Plan} explains the policy as a whole.
+ * The three sizes of producer state at which the agent acts, in bytes. {@link Plan} explains the
+ * policy as a whole.
  *
  * <ol>
- *   <li>Above the <i>budget</i>, entries are packed. If the packed entries alone exceed it, idle
- *       ones are evicted.
- *   <li>From the <i>refusal threshold</i>, clients that add much state are refused.
- *   <li>Above the <i>last resort</i>, active entries are evicted too.
+ *   <li>Above the <i>budget</i>, entries are packed, and then moved to disk.
+ *   <li>When what cannot leave the heap reaches the <i>refusal threshold</i>, clients that add much
+ *       state are refused.
+ *   <li>Those refusals keep the state below the <i>ceiling</i>. Above it, a log directory fails if
+ *       its entries cannot move to disk.
  * </ol>
  *
  * <p>The <i>headroom</i> is the gap between the last two. The <i>available heap</i> is the heap
  * without what Kafka needs in any case.
  */
-public record Limits(long budget, long refusalThreshold, long lastResort) {
+public record Limits(long budget, long refusalThreshold, long ceiling) {
     static final Limits NONE = new Limits(0, 0, 0);
 
     /** The heap that one unpacked entry takes in this JVM, in bytes. */
@@ -25,15 +26,14 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
     public static final int VERIFICATION_BYTES = ObjectSizes.HERE.verification();
 
     /**
-     * The maximum refusal threshold, as a multiple of the budget. It allows one budget for busy
-     * producers, and a second one for a leak whose entries are not idle yet.
+     * The maximum refusal threshold, as a multiple of the budget.
      */
     private static final double MAX_REFUSAL_FACTOR = 2;
     /**
-     * The maximum threshold of the last resort, as a multiple of the budget. The garbage collector
+     * The maximum ceiling, as a multiple of the budget. The garbage collector
      * and Kafka's producer snapshots need the rest of the heap.
      */
-    private static final double MAX_LAST_RESORT_FACTOR = 2.5;
+    private static final double MAX_CEILING_FACTOR = 2.5;
     /**
      * The cap on the refusal threshold's distance from the budget, as a fraction of {@code
      * available heap - budget}. It takes effect in a small heap.
@@ -56,11 +56,11 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
         long available = Math.max(budget, heapBytes - reservedBytes);
         long refusalThreshold = Math.min(
                 scale(MAX_REFUSAL_FACTOR, budget), budget + scale(REFUSAL_SPARE_HEAP_RATIO, available - budget));
-        long lastResort = Math.min(
-                scale(MAX_LAST_RESORT_FACTOR, budget),
+        long ceiling = Math.min(
+                scale(MAX_CEILING_FACTOR, budget),
                 refusalThreshold + scale(HEADROOM_SPARE_HEAP_RATIO, available - refusalThreshold));
         return new Limits(
-                budget, refusalThreshold, Math.max(lastResort, refusalThreshold + scale(MIN_HEADROOM_RATIO, budget)));
+                budget, refusalThreshold, Math.max(ceiling, refusalThreshold + scale(MIN_HEADROOM_RATIO, budget)));
     }
 
     /**
@@ -89,7 +89,7 @@ public record Limits(long budget, long refusalThreshold, long lastResort) {
     }
 
     long headroom() {
-        return lastResort - refusalThreshold;
+        return ceiling - refusalThreshold;
     }
 
     static long scale(double factor, long bytes) {

@@ -1,5 +1,5 @@
 /**
- * Decides what to pack, evict and refuse. Nothing here touches a log, a disk or a clock.
+ * Decides what to pack, move to disk and refuse. Nothing here touches a log, a disk or a clock.
  *
  * <p>Start with {@link Plan}, which defines the terms. A plan follows from the settings ({@link
  * Policy}) and the size of each {@link Kind} of state ({@link UsageSnapshot}). {@link Ledger}

@@ -63,6 +63,20 @@ public final class DiskSpace {
         return claim(directory, bytes, MIN_HEADROOM_BYTES + bytesOfRecoveries());
     }
 
+    /**
+     * Claims disk space for a file of a log's store.
+     *
+     * @param isGrowth whether the file has new entries. They must also leave space for a second copy
+     *     of the store, which the next snapshots and merges need
+     */
+    Closeable claimForStore(TrackedLog log, long bytes, boolean isGrowth) throws IOException {
+        Path directory = log.state().directory();
+        if (log.isLoading()) {
+            return claimInLoad(directory, bytes);
+        }
+        return claim(directory, bytes, headroom() + (isGrowth ? usage.storeBytes() : 0));
+    }
+
     private Closeable claim(Path directory, long bytes, long headroom) throws IOException {
         // Claim before reading the free space, so that each earlier file counts either as a claim
         // or as used space.
@@ -89,10 +103,10 @@ public final class DiskSpace {
 
     /**
      * Whether the disk is so full that logs should write their files one at a time. That is so if
-     * the free space beyond Kafka's headroom is less than the heap's size.
+     * the free space beyond Kafka's headroom is less than the heap and the store together.
      */
     boolean isShort(Path directory) {
-        return jvm.freeBytes(directory) - headroom() < jvm.heapBytes();
+        return jvm.freeBytes(directory) - headroom() < jvm.heapBytes() + usage.storeBytes();
     }
 
     /**

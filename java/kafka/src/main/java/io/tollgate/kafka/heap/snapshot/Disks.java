@@ -138,7 +138,7 @@ public final class Disks {
             warn(
                     unflagged,
                     "Tollgate cannot write " + Path.of(disk, FLAG_FILE) + " (" + e + "). It tries again. Until then, a"
-                            + " start needs the mode enforce in server.properties to stay within the heap");
+                            + " start needs the mode enforce or pack in server.properties to stay within the heap");
         }
     }
 
@@ -200,6 +200,12 @@ public final class Disks {
         } catch (RuntimeException e) {
             faults.accept(e);
         }
+        log.folder().measure();
+    }
+
+    /** Returns the size in bytes of the open logs' packed files, as of their latest cleaning. */
+    public long bytes() {
+        return logs.open().stream().mapToLong(log -> log.folder().bytes()).sum();
     }
 
     private void inBackground(Runnable task) {

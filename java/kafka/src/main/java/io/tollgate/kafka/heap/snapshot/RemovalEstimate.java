@@ -89,7 +89,7 @@ public final class RemovalEstimate {
         if (snapshots.keepsAll()) {
             return FORGETS_NOBODY;
         }
-        // The idle clocks stand still while the budget is off.
+        // No write times are sampled while the budget is off.
         return planner.policy().isOn() ? idleMs : 0;
     }
 }

@@ -6,12 +6,12 @@ import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
-import io.tollgate.kafka.heap.steps.Forgetter;
 import io.tollgate.kafka.heap.steps.Packer;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.Chains;
 import io.tollgate.kafka.pack.DamagedException;
+import io.tollgate.kafka.pack.EntryStore;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import io.tollgate.kafka.pack.UnusableFileException;
@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Loads the producer snapshots that Kafka's own code cannot load: those that are too large for the
@@ -32,8 +33,7 @@ import java.util.List;
  * never has its packed file, and nothing is there to replay. So Kafka's file is loaded alone, which
  * at least has the open transactions.
  *
- * <p>Entries are added to the log in small <i>parts</i>, so that eviction can keep up with the
- * load.
+ * <p>Entries are added to the log in small <i>parts</i>, so that they can move to disk during the load. A full packed file is not copied: the log's store <i>adopts</i> it.
  */
 public final class SnapshotLoads {
     /**
@@ -50,10 +50,11 @@ public final class SnapshotLoads {
     private final SnapshotShares shares;
     private final Disks disks;
     private final Packer packer;
-    private final Forgetter forgetter;
+    private final Mover mover;
     private final OldProducers oldProducers;
     private final Runnable afterPart;
     private final Reservations reservations;
+    private final AtomicLong lost = new AtomicLong();
     /**
      * The latest snapshot whose packed entries this thread has reported as lost during startup. A
      * recovery may load one snapshot several times in a row, and the loss must count only once.
@@ -72,7 +73,7 @@ public final class SnapshotLoads {
             SnapshotShares shares,
             Disks disks,
             Packer packer,
-            Forgetter forgetter,
+            Mover mover,
             OldProducers oldProducers,
             Runnable afterPart) {
         this.planner = planner;
@@ -81,10 +82,15 @@ public final class SnapshotLoads {
         this.shares = shares;
         this.disks = disks;
         this.packer = packer;
-        this.forgetter = forgetter;
+        this.mover = mover;
         this.oldProducers = oldProducers;
         this.afterPart = afterPart;
         this.reservations = new Reservations(usage, packer);
+    }
+
+    /** Returns the number of packed entries that were on disk but could not be loaded. */
+    public long lost() {
+        return lost.get();
     }
 
     /**
@@ -178,6 +184,11 @@ public final class SnapshotLoads {
             }
         }
 
+        /** Whether the log's store has failed. That is no damage of the snapshot. */
+        public boolean hasStoreFailed() {
+            return log.hasFailed();
+        }
+
         /**
          * Ends the search, and releases its reserved heap. Call it when Kafka has loaded a
          * snapshot, or found none.
@@ -210,7 +221,7 @@ public final class SnapshotLoads {
             }
             lostAtStart.set(snapshot);
         }
-        forgetter.addLost(snapshot.entriesOnlyPacked());
+        lost.addAndGet(snapshot.entriesOnlyPacked());
         AgentLog.warn(lossOf(log, file, why)
                 + " Kafka's own snapshot has the open transactions and the newest producers,"
                 + " and " + snapshot.entriesOnlyPacked() + " other entries are forgotten. If one of those producers"
@@ -238,6 +249,22 @@ public final class SnapshotLoads {
         }
 
         @Override
+        public EntryStore store() {
+            return log.state().producers().store();
+        }
+
+        @Override
+        public boolean keeps(PackedEntry entry) {
+            boolean isExpired = entry.isExpired(nowMs, expirationMs);
+            if (isExpired && log.isLoading()) {
+                // The producer may be running although its record timestamp is old, so remember it
+                // as known.
+                oldProducers.record(log, entry.producerId());
+            }
+            return !isExpired;
+        }
+
+        @Override
         public void add(Block block) {
             if (block.mayHaveExpired(nowMs, expirationMs)) {
                 block.entries().forEach(this::add);
@@ -253,15 +280,8 @@ public final class SnapshotLoads {
         public void add(PackedEntry entry) {
             if (entry.hasOpenTransaction()) {
                 open.add(entry);
-            } else if (entry.isTombstone()) {
-                hide(entry.producerId());
-            } else if (entry.isExpired(nowMs, expirationMs)) {
-                if (log.isLoading()) {
-                    // The producer may be running although its record timestamp is old, so remember
-                    // it as known.
-                    oldProducers.record(log, entry.producerId());
-                }
-                hide(entry.producerId());
+            } else if (entry.isTombstone() || !keeps(entry)) {
+                hidden.add(entry.producerId());
             } else {
                 part.add(entry);
             }
@@ -270,18 +290,12 @@ public final class SnapshotLoads {
             }
         }
 
-        private void hide(long producerId) {
-            if (log.state().producers().packed().contains(producerId)) {
-                hidden.add(producerId);
-            }
-        }
-
         @Override
         public void flush() {
-            TrackedLog.Packed added = log.addLoaded(blocks, part, hidden);
+            long added = log.addLoaded(blocks, part, hidden);
             clear();
-            usage.addEntries(Math.max(0, added.entries()));
-            forgetter.assist(log, added.bytes());
+            usage.addEntries(Math.max(0, added));
+            mover.assist(log);
             afterPart.run();
         }
 

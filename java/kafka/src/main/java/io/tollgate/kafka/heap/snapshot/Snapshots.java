@@ -82,7 +82,7 @@ public final class Snapshots {
     /** Whether the log has packed entries, or may get some under the current settings. */
     public boolean mayBePacked(TrackedLog log) {
         return planner.latest(log.phase()).policy().allows(Capability.PACK)
-                || !log.state().producers().packed().isEmpty();
+                || log.state().producers().packedCount() > 0;
     }
 
     /** Whether no snapshot needs to be split at present. */
@@ -124,7 +124,7 @@ public final class Snapshots {
         Stage stage = log.stage();
         log.count();
         long maxEntries = stage == Stage.LOADING ? grantInLoad(log) : grant(log);
-        if (producers.packed().isEmpty() && maxEntries >= producers.size()) {
+        if (producers.packedCount() == 0 && maxEntries >= producers.size()) {
             return false;
         }
         if (stage == Stage.OPEN) {

@@ -1,6 +1,6 @@
 /**
- * Keeps packed entries over a restart. {@link Snapshots} saves them, {@link SnapshotLoads} loads
- * them, and {@link Disks} maintains their files. {@link SavedClocks} does all three for the
- * entries' idle times.
+ * Keeps packed entries on disk. {@link Mover} decides when they leave the heap, and {@link
+ * StoreFiles} writes them. For a restart, {@link Snapshots} saves them, {@link SnapshotLoads} loads
+ * them, and {@link Disks} maintains those files.
  */
 package io.tollgate.kafka.heap.snapshot;

@@ -57,10 +57,6 @@ public final class Brokers {
         return replicas;
     }
 
-    boolean isCatchingUp(ProducerState log) {
-        return all.stream().anyMatch(broker -> broker.adapter.isCatchingUp(log));
-    }
-
     boolean mayLead(ProducerState log) {
         return all.stream().anyMatch(broker -> broker.adapter.mayLead(log));
     }

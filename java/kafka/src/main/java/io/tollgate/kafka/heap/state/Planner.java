@@ -12,7 +12,7 @@ import io.tollgate.kafka.jvm.Jvm;
 import java.util.function.UnaryOperator;
 
 /**
- * Keeps the current {@link Plan}, which says what to pack, evict and refuse. There is one plan for
+ * Keeps the current {@link Plan}, which says what to pack, move to disk and refuse. There is one plan for
  * logs that are loading, and one for open logs ({@link Phase}).
  *
  * <p>The background thread renews the plans in each pass. Between two passes, any thread renews
@@ -68,8 +68,7 @@ public final class Planner {
     }
 
     /**
-     * Applies the settings of a broker on which the agent is switched off. Nothing is then packed,
-     * evicted or refused, except to fit the entries of an earlier run into the heap at startup.
+     * Applies the settings of a broker on which the agent is switched off. Nothing is then packed or refused, except to fit the entries of an earlier run into the heap at startup.
      */
     public synchronized void standBy(Settings next) {
         use(
@@ -80,7 +79,7 @@ public final class Planner {
 
     /**
      * Notes that the disks have held packed entries, and so may hold more entries than fit into the
-     * heap. The plan for loading logs then packs and evicts, even if the settings have switched
+     * heap. The plan for loading logs then packs and moves them, even if the settings have switched
      * that off. Call it only if this Kafka version supports packing.
      */
     public synchronized void foundPacked() {
@@ -89,17 +88,13 @@ public final class Planner {
 
     /**
      * Sets whether a broker is still starting, so that its dynamic configs may be missing.
-     * Meanwhile the plans evict less.
+     * Meanwhile a small heap packs earlier.
      */
     public synchronized void setStarting(boolean next) {
         if (next != isStarting) {
             isStarting = next;
             use(settings, conditions);
         }
-    }
-
-    public synchronized boolean isStarting() {
-        return isStarting;
     }
 
     private void use(Settings nextSettings, Conditions nextConditions) {
@@ -111,11 +106,11 @@ public final class Planner {
     }
 
     private Policy policyOf(Conditions given, Phase phase) {
-        Policy policy = Policy.of(settings, given, phase, jvm.heapBytes(), jvm.workingBytes());
+        Policy policy = Policy.of(settings, given, phase, jvm.heapBytes(), jvm.workingBytes(), jvm.windowMs());
         if (phase == Phase.RUNNING && !isStarting) {
             return policy;
         }
-        return policy.duringStartup(settings, jvm.heapBytes(), jvm.workingBytes());
+        return policy.duringStartup(jvm.heapBytes(), jvm.workingBytes());
     }
 
     private void plan(Policy ofRunning, Policy ofLoading) {

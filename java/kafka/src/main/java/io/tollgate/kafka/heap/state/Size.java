@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.state;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.pack.EntryStore;
 import io.tollgate.kafka.pack.PackedEntries;
 
 /**
@@ -13,10 +14,21 @@ import io.tollgate.kafka.pack.PackedEntries;
  *
  * @param unpackedEntries the number of unpacked entries, without those that have an open
  *     transaction
+ * @param packedEntries the number of packed entries, including the {@code storedEntries} on disk
+ * @param movableBytes the bytes of the packed entries in the heap
+ * @param indexBytes the bytes of heap for the entries on disk
+ * @param storeBytes the size of the store's files
  */
 public record Size(
-        long unpackedEntries, long packedEntries, long packedBytes, long openTransactions, long verifications) {
-    static final Size NOTHING = new Size(0, 0, 0, 0, 0);
+        long unpackedEntries,
+        long packedEntries,
+        long storedEntries,
+        long movableBytes,
+        long indexBytes,
+        long storeBytes,
+        long openTransactions,
+        long verifications) {
+    static final Size NOTHING = new Size(0, 0, 0, 0, 0, 0, 0, 0);
 
     public static Size of(ProducerState state) {
         return of(state, 0);
@@ -32,11 +44,26 @@ public record Size(
         int open = state.openTransactions();
         int unpacked = Math.max(0, state.producers().unpackedCount() - open);
         PackedEntries packed = state.producers().packed();
-        return new Size(unpacked, packed.count(), packed.heapBytes(), open, state.verifications() + reverified);
+        EntryStore store = state.producers().store();
+        long stored = store.entries();
+        return new Size(
+                unpacked,
+                packed.count() + stored,
+                stored,
+                packed.heapBytes(),
+                store.indexBytes(),
+                store.fileBytes(),
+                open,
+                state.verifications() + reverified);
     }
 
     public long entries() {
         return unpackedEntries + packedEntries + openTransactions;
+    }
+
+    /** Returns the bytes of heap that the packed entries take, wherever they are. */
+    public long packedBytes() {
+        return movableBytes + indexBytes;
     }
 
     long unpackedBytes() {
@@ -49,6 +76,6 @@ public record Size(
     }
 
     public long all() {
-        return unpackedBytes() + packedBytes + transactionBytes();
+        return unpackedBytes() + packedBytes() + transactionBytes();
     }
 }

@@ -4,11 +4,13 @@ import io.tollgate.kafka.broker.Coordinator.Bytes;
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.StoreState;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.state.TrackedLog.Packed;
 import io.tollgate.kafka.jvm.GuardedBy;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * The running totals of all producer state in the JVM, in bytes for each {@link Kind}. Any thread
@@ -32,21 +34,11 @@ public final class Usage {
      *
      * @param oldUnpacks the number of lookups that unpacked an entry more than three hours ago. The
      *     total minus this number gives {@link UsageSnapshot#recentUnpacks}
-     * @param admittedEntryBytes the packed size of the entries that this broker's clients have
-     *     recently added
      * @param maxReplicas the largest replica count of the partitions that this broker leads. While
      *     the heap has room, it can be about a minute old
      * @param failoverFactor the factor by which the coordinator's state would grow in a failover
-     * @param hasHeavyTransactionalProducer whether one of the heaviest clients has just sent a
-     *     transactional request that adds state
      */
-    public record TickReadings(
-            long oldUnpacks,
-            long admittedEntryBytes,
-            int maxReplicas,
-            double failoverFactor,
-            boolean isHeapNearlyFull,
-            boolean hasHeavyTransactionalProducer) {}
+    public record TickReadings(long oldUnpacks, int maxReplicas, double failoverFactor, boolean isHeapNearlyFull) {}
 
     private final AtomicLongArray bytes = new AtomicLongArray(Kind.ALL.size());
     /**
@@ -55,10 +47,14 @@ public final class Usage {
     private final AtomicLongArray inCoordinator = new AtomicLongArray(Kind.ALL.size());
 
     private final AtomicLong packedEntries = new AtomicLong();
+    private final AtomicLong storedEntries = new AtomicLong();
+    private final AtomicLong indexBytes = new AtomicLong();
+    private final AtomicLong storeBytes = new AtomicLong();
     private final AtomicLong endedTransactions = new AtomicLong();
     private final AtomicLong addedEntries = new AtomicLong();
     private final AtomicLong unpacks = new AtomicLong();
-    private volatile TickReadings readings = new TickReadings(0, 0, 1, 1, false, false);
+    private volatile TickReadings readings = new TickReadings(0, 1, 1, false);
+    private final AtomicReference<StoreState> store = new AtomicReference<>(StoreState.WITHIN_STOCK_LIMIT);
 
     /** The entries and bytes that were packed since {@link #bytesPerEntry} was last measured. */
     @GuardedBy("this")
@@ -72,8 +68,15 @@ public final class Usage {
         add(Kind.UNPACKED, after.unpackedBytes() - before.unpackedBytes());
         add(Kind.PACKED, after.packedBytes() - before.packedBytes());
         add(Kind.TRANSACTIONS, after.transactionBytes() - before.transactionBytes());
-        if (after.packedEntries() != before.packedEntries()) {
-            packedEntries.addAndGet(after.packedEntries() - before.packedEntries());
+        add(packedEntries, after.packedEntries() - before.packedEntries());
+        add(storedEntries, after.storedEntries() - before.storedEntries());
+        add(indexBytes, after.indexBytes() - before.indexBytes());
+        add(storeBytes, after.storeBytes() - before.storeBytes());
+    }
+
+    private static void add(AtomicLong total, long difference) {
+        if (difference != 0) {
+            total.addAndGet(difference);
         }
     }
 
@@ -88,9 +91,7 @@ public final class Usage {
     }
 
     void addEndedTransactions(int difference) {
-        if (difference != 0) {
-            endedTransactions.addAndGet(difference);
-        }
+        add(endedTransactions, difference);
     }
 
     /**
@@ -137,16 +138,21 @@ public final class Usage {
         readings = ofTick;
     }
 
+    /** Sets whether packed entries can move to disk, and returns whether that has changed. */
+    public boolean setStore(StoreState next) {
+        return store.getAndSet(next) != next;
+    }
+
     public UsageSnapshot snapshot() {
         TickReadings latest = readings;
         return new UsageSnapshot(
                 Amounts.from(this::current),
                 Amounts.from(this::afterFailover),
+                indexBytes.get(),
+                store.get(),
                 unpacks.get() - latest.oldUnpacks,
-                latest.admittedEntryBytes,
                 latest.maxReplicas,
-                latest.isHeapNearlyFull,
-                latest.hasHeavyTransactionalProducer);
+                latest.isHeapNearlyFull);
     }
 
     /**
@@ -191,6 +197,20 @@ public final class Usage {
 
     public long packedEntries() {
         return packedEntries.get();
+    }
+
+    public long storedEntries() {
+        return storedEntries.get();
+    }
+
+    /** Returns the size in bytes of the store's files. */
+    public long storeBytes() {
+        return storeBytes.get();
+    }
+
+    /** Returns the bytes of the packed entries in the heap, which could move to disk. */
+    public long movable() {
+        return packed() - indexBytes.get();
     }
 
     public long addedEntries() {

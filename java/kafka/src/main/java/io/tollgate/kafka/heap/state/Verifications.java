@@ -1,7 +1,6 @@
 package io.tollgate.kafka.heap.state;
 
 import io.tollgate.kafka.broker.ProducerState;
-import io.tollgate.kafka.heap.state.IdleClock.OffsetSample;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -40,15 +39,10 @@ public final class Verifications {
     }
 
     /**
-     * Removes old verifications, except those that a recent request has used again. The caller
-     * holds the log's lock.
-     *
-     * @param sample its wall clock time is the one before which a verification is old. If it is
-     *     null, nothing is removed
+     * Removes the verifications from before this time of the wall clock, except those that a recent
+     * request has used again. The caller holds the log's lock.
      */
-    public void removeIdleSince(OffsetSample sample) {
-        if (sample != null) {
-            state.removeVerifications(sample.wallMs(), reusedMs::containsKey);
-        }
+    void removeBefore(long wallMs) {
+        state.removeVerifications(wallMs, reusedMs::containsKey);
     }
 }

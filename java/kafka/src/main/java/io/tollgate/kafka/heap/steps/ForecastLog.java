@@ -5,35 +5,26 @@ import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.log.AgentLog;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
- * Warns that the broker is expected to begin a harmful <i>step</i>: evicting idle entries, or
- * refusing new producers. Each step gets three warnings: when it first comes within three days, a
- * day, and an hour. Not thread-safe.
+ * Warns that the broker is expected to refuse new producers. It warns three times: when that first
+ * comes within three days, a day, and an hour. Not thread-safe.
  */
 final class ForecastLog {
     private static final long HOUR_MS = 3_600_000;
     private static final List<Long> WARNING_TIMES_MS = List.of(72 * HOUR_MS, 24 * HOUR_MS, HOUR_MS);
     /**
-     * The time after which a step's three warnings start over, if that step was not predicted
-     * meanwhile. In milliseconds.
+     * The time after which the three warnings start over, if no refusals were predicted meanwhile. In milliseconds.
      */
     private static final long QUIET_MS = 24 * HOUR_MS;
 
-    /**
-     * The progress of the warnings about one step.
-     *
-     * @param warnings how many of the three warnings are used up
-     * @param seenMs the time of the latest forecast of that step
-     */
-    private record Logged(long warnings, long seenMs) {}
-
     private final HeapDiagnostics diagnostics;
-    /** The progress of the warnings, by the step's number. */
-    private final Map<Integer, Logged> logged = new HashMap<>();
+    /** How many of the three warnings are used up. */
+    private long logged;
+
+    /** The time of the latest forecast. */
+    private long seenMs;
 
     ForecastLog(HeapDiagnostics diagnostics) {
         this.diagnostics = diagnostics;
@@ -42,9 +33,9 @@ final class ForecastLog {
     void report(Forecast forecast, Plan plan, long nowMs) {
         long warnings =
                 WARNING_TIMES_MS.stream().filter(ms -> forecast.inMs() < ms).count();
-        Logged before = logged.get(forecast.step());
-        long warningsBefore = before == null || nowMs - before.seenMs >= QUIET_MS ? 0 : before.warnings;
-        logged.put(forecast.step(), new Logged(Math.max(warnings, warningsBefore), nowMs));
+        long warningsBefore = nowMs - seenMs >= QUIET_MS ? 0 : logged;
+        logged = Math.max(warnings, warningsBefore);
+        seenMs = nowMs;
         if (warnings > warningsBefore) {
             AgentLog.warn(line(forecast, plan));
         }
@@ -53,14 +44,12 @@ final class ForecastLog {
     private String line(Forecast forecast, Plan plan) {
         boolean enforces = plan.policy().allows(Capability.REFUSE);
         String who = enforces ? "to " : "that mode enforce would ";
-        String harm = forecast.step() == 1 ? "forget idle producers" : "refuse new producers";
-        String risk = forecast.step() == 1 ? "Late retries can write duplicates " : "Messages can fail ";
         String when = forecast.inMs() < 1_000 ? "any moment now" : "in about " + StepMessages.time(forecast.inMs());
         String rate = StepMessages.megabytes((long) (forecast.bytesPerMs() * HOUR_MS));
-        return "Tollgate expects " + who + harm + ": "
+        return "Tollgate expects " + who + "refuse new producers: "
                 + StepMessages.gauge(Gauge.of(plan).percent()) + ", and "
                 + StepMessages.nameOf(forecast.kind()) + " grow by " + rate + " per hour. "
-                + (enforces ? risk : "That would begin ") + when + ". "
-                + diagnostics.origin(forecast, plan.policy()) + " " + diagnostics.fix(forecast.kind());
+                + (enforces ? "Messages can fail " : "That would begin ") + when + ". "
+                + diagnostics.origin(forecast) + " " + diagnostics.fix(forecast.kind());
     }
 }

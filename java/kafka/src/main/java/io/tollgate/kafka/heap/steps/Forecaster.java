@@ -1,7 +1,6 @@
 package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.broker.HeapAdapter;
-import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Plan;
@@ -9,17 +8,16 @@ import io.tollgate.kafka.heap.policy.Projection;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.heap.policy.Trend;
 import io.tollgate.kafka.heap.policy.Trend.Growth;
+import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.TrackedLogs;
-import io.tollgate.kafka.heap.state.Usage;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * Predicts when the next harmful <i>step</i> begins: step 1 evicts idle entries, and step 2 refuses
- * new producers. The forecast is only for JMX and the log, and decides nothing.
+ * Predicts when the broker begins to refuse new producers. The forecast is only for JMX and the log, and decides nothing.
  *
  * <p>In its first hours, a nightly job looks just like a flood. So while producer state is far from
  * its limit, only growth that comes day after day counts. Near the limit, any growth counts.
@@ -33,14 +31,12 @@ public final class Forecaster {
      */
     private static final long STARTUP_MS = 30 * 60_000;
 
-    private static final int REFUSING = 2;
-    private static final Forecast NONE = new Forecast(0, -1, null, 0);
-    private static final Forecast UNDER_WAY = new Forecast(REFUSING, 0, null, 0);
+    private static final Forecast NONE = new Forecast(-1, null, 0);
+    private static final Forecast UNDER_WAY = new Forecast(0, null, 0);
 
     private final Brokers brokers;
     private final TrackedLogs logs;
-    private final Usage usage;
-    private final HeapDiagnostics diagnostics;
+
     private final StepReporter steps;
 
     // Only the background thread uses these three fields.
@@ -51,11 +47,10 @@ public final class Forecaster {
 
     private volatile Forecast latest = NONE;
 
-    public Forecaster(Brokers brokers, TrackedLogs logs, Usage usage, HeapDiagnostics diagnostics, StepReporter steps) {
+    public Forecaster(Brokers brokers, TrackedLogs logs, HeapDiagnostics diagnostics, StepReporter steps) {
         this.brokers = brokers;
         this.logs = logs;
-        this.usage = usage;
-        this.diagnostics = diagnostics;
+
         this.steps = steps;
         this.log = new ForecastLog(diagnostics);
     }
@@ -70,14 +65,13 @@ public final class Forecaster {
             return;
         }
         if (nowMs >= nextSampleMs) {
-            sample(plan.usage().afterFailover(), nowMs);
+            sample(plan.usage(), nowMs);
         }
-        int underWay = (int) steps.highest();
-        if (underWay >= REFUSING) {
+        if (steps.highest() > 0) {
             latest = UNDER_WAY;
             return;
         }
-        Optional<Forecast> next = project(plan).nextStep(underWay);
+        Optional<Forecast> next = project(plan).refusals();
         latest = next.orElse(NONE);
         next.ifPresent(forecast -> log.report(forecast, plan, nowMs));
     }
@@ -98,36 +92,35 @@ public final class Forecaster {
     }
 
     /**
-     * Adds the current amounts to their histories. If the background thread is late, each sample
+     * Adds the amounts that cannot leave the heap to their histories. If the background thread is late, each sample
      * that it has missed gets the same amounts.
      */
-    private void sample(Amounts afterFailover, long nowMs) {
+    private void sample(UsageSnapshot usage, long nowMs) {
         long due = 1 + (nowMs - nextSampleMs) / Trend.SAMPLE_MS;
         nextSampleMs += due * Trend.SAMPLE_MS;
-        trends.forEach((kind, trend) -> trend.add(afterFailover.of(kind), due));
+        trends.forEach((kind, trend) -> trend.add(
+                kind == Kind.PACKED ? usage.indexBytes() : usage.afterFailover().of(kind), due));
     }
 
     private Projection project(Plan plan) {
         boolean isNear = Gauge.of(plan).percent() >= NEAR_PERCENT;
         Map<Kind, Growth> growths = new EnumMap<>(Kind.class);
         trends.forEach((kind, trend) -> {
-            long expirationMs = kind == Kind.PACKED
-                    ? plan.policy().kafka().producerIdMs()
-                    : plan.policy().windowMs(kind);
+            long expirationMs = plan.policy().lifetimeMs(kind);
             growths.put(kind, isNear ? trend.atWorst(expirationMs) : trend.lasting(expirationMs));
         });
-        return new Projection(plan, growths, diagnostics.recentEntries() * usage.bytesPerEntry());
+        return new Projection(plan, growths);
     }
 
     /**
-     * Returns the number of the predicted step, 1 or 2, or 0 if none is expected within two weeks.
+     * Returns the {@code HeapStep} of refusals if they are expected within two weeks, or else 0.
      */
     public long nextStep() {
-        return latest.step();
+        return latest == NONE ? 0 : StepReporter.REFUSING;
     }
 
     /**
-     * Returns the seconds until the predicted step: -1 if none is expected, and 0 while the broker
+     * Returns the seconds until refusals: -1 if none are expected, and 0 while the broker
      * refuses.
      */
     public long nextStepInSeconds() {

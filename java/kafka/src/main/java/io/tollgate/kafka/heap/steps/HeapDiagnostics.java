@@ -11,6 +11,7 @@ import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
+import io.tollgate.kafka.heap.policy.StoreState;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.RecentGrowth;
@@ -34,7 +35,7 @@ import java.util.Optional;
  * <p>It <i>blames</i> (names) a user only if this broker's own clients have recently added enough
  * state. Otherwise the cause lies with other leaders, or in the past.
  *
- * <p>The <i>gauge</i> ({@link Gauge}) says how close the broker is to evicting or refusing, in per
+ * <p>The <i>gauge</i> ({@link Gauge}) says how close the broker is to refusing, in per
  * cent, and which kind of state is the main cause.
  */
 public final class HeapDiagnostics {
@@ -79,8 +80,7 @@ public final class HeapDiagnostics {
     /** The counter behind {@link #recentEntries}. Only the background thread uses it. */
     private final RecentGrowth addedEntries = new RecentGrowth();
     /**
-     * The number of entries that were added, replicated or loaded within {@code
-     * producer.id.quota.min.idle.ms}.
+     * The number of entries that were added, replicated or loaded within {@link Policy#windowMs}.
      */
     private volatile long recentEntries;
 
@@ -97,10 +97,6 @@ public final class HeapDiagnostics {
 
     public void observe(Policy policy, long nowMs) {
         recentEntries = addedEntries.within(policy.windowMs(), usage.addedEntries(), nowMs);
-    }
-
-    long recentEntries() {
-        return recentEntries;
     }
 
     /** Returns the gauge for the usage at this moment, which may be newer than the latest plan. */
@@ -157,10 +153,9 @@ public final class HeapDiagnostics {
     }
 
     private String topClient(Kind kind) {
-        Policy policy = planner.policy();
-        List<UserBytes> users = ledger.bytesByUser(kind, policy, jvm.nowMs());
+        List<UserBytes> users = ledger.bytesByUser(kind, planner.latest(), jvm.nowMs());
         long all = users.stream().mapToLong(UserBytes::bytes).sum();
-        if (all == 0 || all < minBytesToBlame(kind, recentEntries * usage.bytesPerEntry(), policy)) {
+        if (all == 0 || all < minBytesToBlame(kind, recentEntries * usage.bytesPerEntry())) {
             return "";
         }
         String user = StepMessages.standsOut(users.get(0), all) ? users.get(0).user() : TopClients.ALL_USERS;
@@ -173,9 +168,15 @@ public final class HeapDiagnostics {
      * Returns the advice for an operator whose heap fills with this kind of state.
      *
      * <p>When packing begins, the agent cannot yet tell a leak of entries from many healthy
-     * producers. So for entries, the advice assumes a leak only if the gauge is high.
+     * producers. So for entries, the advice assumes a leak only if some are on disk, or the gauge is high.
      */
     String fix(Kind kind) {
+        if (kind == Kind.PACKED && usage.snapshot().store() == StoreState.BLOCKED) {
+            return "Free space in the log directory, and let the client reuse one producer";
+        }
+        if (kind == Kind.PACKED && usage.storedEntries() > 0) {
+            return StepMessages.fixFor(kind);
+        }
         if (kind != Kind.PACKED || gauge().percent() >= SIGNIFICANT_PERCENT) {
             return StepMessages.fixFor(kind) + ", or add heap";
         }
@@ -192,30 +193,25 @@ public final class HeapDiagnostics {
 
     /** Returns the kind of state that has made an action necessary, such as packing or refusing. */
     Kind causeOf(Step step) {
-        Amounts state = usage.snapshot().afterFailover();
         return switch (step) {
-            case PACK -> largest(state);
+            case PACK -> largest(usage.snapshot().afterFailover());
+            case MOVE -> Kind.PACKED;
             case EXPIRE_SENSORS -> Kind.SENSORS;
-            case FORGET_IDLE -> Kind.PACKED;
-            case REFUSE ->
-                planner.latest().rateLimitedKinds().contains(Kind.SENSORS)
-                        ? Kind.SENSORS
-                        : state.largestIncompressible();
-            case LAST_RESORT -> state.largestIncompressible();
+            case REFUSE -> gauge().kind();
         };
     }
 
     /** Returns sentences that say where this kind of state is, and which user adds it. */
-    String origin(Kind kind, Policy policy) {
-        return where(kind) + " " + culprits(kind, recentEntries * usage.bytesPerEntry(), policy);
+    String origin(Kind kind) {
+        return where(kind) + " " + culprits(kind, recentEntries * usage.bytesPerEntry());
     }
 
     /**
      * Returns a sentence that names the user who causes a predicted growth of producer state.
      * Entries that were loaded at startup are not part of that growth.
      */
-    String origin(Forecast forecast, Policy policy) {
-        return culprits(forecast.kind(), (long) (forecast.bytesPerMs() * GROWTH_MS), policy);
+    String origin(Forecast forecast) {
+        return culprits(forecast.kind(), (long) (forecast.bytesPerMs() * GROWTH_MS));
     }
 
     private String where(Kind kind) {
@@ -231,7 +227,8 @@ public final class HeapDiagnostics {
      * {@link Kind#PACKED}.
      */
     private static Kind largest(Amounts state) {
-        return state.plus(Kind.PACKED, state.of(Kind.UNPACKED)).largestIncompressible();
+        return state.plus(Kind.PACKED, state.of(Kind.UNPACKED))
+                .largestOf(List.of(Kind.PACKED, Kind.TRANSACTIONS, Kind.TRANSACTIONAL_IDS));
     }
 
     /**
@@ -240,17 +237,17 @@ public final class HeapDiagnostics {
      *
      * @param grownBytes the broker's recent growth in this kind, including replicated state
      */
-    private String culprits(Kind kind, long grownBytes, Policy policy) {
+    private String culprits(Kind kind, long grownBytes) {
         if (parts.isOff(Part.ENGINE)) {
             return "Without its native library, Tollgate cannot tell which clients added it.";
         }
-        List<UserBytes> users = ledger.bytesByUser(kind, policy, jvm.nowMs());
-        return StepMessages.culprits(users, minBytesToBlame(kind, grownBytes, policy), user -> clients(kind, user));
+        List<UserBytes> users = ledger.bytesByUser(kind, planner.latest(), jvm.nowMs());
+        return StepMessages.culprits(users, minBytesToBlame(kind, grownBytes), user -> clients(kind, user));
     }
 
-    private long minBytesToBlame(Kind kind, long grownBytes, Policy policy) {
-        long ofState =
-                Math.max(policy.limits().budget() / BLAME_BUDGET_DIVISOR, usage.current(kind) / BLAME_STATE_DIVISOR);
+    private long minBytesToBlame(Kind kind, long grownBytes) {
+        long ofState = Math.max(
+                planner.policy().limits().budget() / BLAME_BUDGET_DIVISOR, usage.current(kind) / BLAME_STATE_DIVISOR);
         return Math.max(ofState, grownBytes / BLAME_GROWTH_DIVISOR);
     }
 

@@ -7,7 +7,6 @@ import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Plan;
-import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
@@ -176,8 +175,8 @@ public final class Refuser {
         }
     }
 
-    public void sweep(Policy policy, long nowMs) {
-        ledger.sweep(policy, nowMs);
-        charged.sweep(policy.windowMs(Kind.TRANSACTIONS), nowMs);
+    public void sweep(Plan plan, long nowMs) {
+        ledger.sweep(plan, nowMs);
+        charged.sweep(plan.windowMs(Kind.TRANSACTIONS), nowMs);
     }
 }

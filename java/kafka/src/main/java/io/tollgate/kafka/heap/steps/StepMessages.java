@@ -74,16 +74,12 @@ public final class StepMessages {
         return user.user() != null && Portion.exact(user.bytes(), all).explainsEnough();
     }
 
-    /**
-     * Returns the sentences that say what protection remains if the native library does not load.
-     */
+    /** Returns the sentences that say what protection remains if the native library does not load. */
     public static String withoutEngine(Set<Capability> allowed, String details) {
-        if (allowed.contains(Capability.FORGET)) {
-            return "Only packing and forgetting go on (" + details + "). Nobody is refused, so transactions can fill"
-                    + " the heap, and a large flood can cost active producers their entries";
+        if (allowed.contains(Capability.PACK)) {
+            return "Only packing goes on (" + details + "). Nobody is refused, so transactions can fill the heap";
         }
-        String left = allowed.contains(Capability.PACK) ? "Only packing goes on" : "Nothing is packed";
-        return left + " (" + details + "). Producer state can fill the heap";
+        return "Nothing is packed (" + details + "). Producer state can fill the heap";
     }
 
     /**

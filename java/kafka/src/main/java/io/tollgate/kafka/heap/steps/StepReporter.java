@@ -15,18 +15,20 @@ import java.util.function.Predicate;
 
 /**
  * Logs one message when a step begins, and one when it ends. A <i>step</i> is an action that
- * protects the heap: packing, removing sensors, evicting idle entries, refusing, or evicting active
- * entries.
+ * protects the heap: packing, moving entries to disk, removing sensors, or refusing.
  *
- * <p>A step ends when it has not been needed for {@code producer.id.quota.min.idle.ms}, but at
+ * <p>A step ends when it has not been needed for {@link Policy#windowMs}, but at
  * least ten seconds. So a flood that comes in waves gets no more messages than a steady one.
  *
  * <p>The <i>mode</i> ({@code producer.id.quota.mode}) says which steps are allowed: all in {@code
- * enforce}, the two harmless ones in {@code pack}, and none in {@code observe}. An allowed step is
+ * enforce}, the harmless ones in {@code pack}, and none in {@code observe}. An allowed step is
  * <i>taken</i>. Any other is only <i>announced</i>: the message says what the agent would do. JMX
  * shows the same steps as the log.
  */
 public final class StepReporter {
+    /** The value of the JMX attribute {@code HeapStep} while the broker refuses. */
+    static final int REFUSING = 2;
+
     /**
      * The steps, each with its value of the JMX attribute {@code HeapStep}. The harmless steps have
      * 0.
@@ -34,9 +36,8 @@ public final class StepReporter {
     enum Step {
         PACK(0, Capability.PACK, "pack", "producers", "entry", "entries"),
         EXPIRE_SENSORS(0, Capability.PACK, "expire", "idle sensors of client quotas", "sensor", "sensors"),
-        FORGET_IDLE(1, Capability.FORGET, "forget", "idle producers", "entry", "entries"),
-        REFUSE(2, Capability.REFUSE, "refuse", "new producers", "request", "requests"),
-        LAST_RESORT(3, Capability.FORGET, "forget", "active producers", "entry", "entries");
+        MOVE(0, Capability.PACK, "move", "producers to disk", "entry", "entries"),
+        REFUSE(REFUSING, Capability.REFUSE, "refuse", "new producers", "request", "requests");
 
         private final int number;
         private final Capability needs;
@@ -86,14 +87,13 @@ public final class StepReporter {
         }
 
         /**
-         * Whether this step stays active under new settings. A change of the mode normally ends a
-         * step at once. But a taken eviction stays active, because its risk of duplicates remains.
+         * Whether this step stays active under new settings. A change of the mode ends a step at once, unless the step is still taken.
          */
         boolean outlasts(Policy policy) {
             if (heldBackBy != null) {
                 return policy.mode() == heldBackBy;
             }
-            return policy.isOn() && (step.needs == Capability.FORGET || policy.allows(step.needs));
+            return policy.isOn() && policy.allows(step.needs);
         }
     }
 
@@ -108,12 +108,6 @@ public final class StepReporter {
 
     @GuardedBy("this")
     private final List<Map<Step, ActiveStep>> both = List.of(taken, announced);
-    // The idle time that the latest message about evictions named, and the time of that message.
-    @GuardedBy("this")
-    private long loggedIdleMs;
-
-    @GuardedBy("this")
-    private long loggedMs;
 
     public StepReporter(Planner planner, HeapDiagnostics diagnostics) {
         this.planner = planner;
@@ -141,32 +135,21 @@ public final class StepReporter {
         active.count += count;
     }
 
-    /**
-     * Notes that idle entries were evicted. It logs the step's beginning, and a further message
-     * whenever their idle time has doubled or halved since the last one.
-     *
-     * @param idleMs the shortest idle time among the evicted entries
-     */
-    synchronized void forgotIdle(Policy policy, long usedBytes, long count, long idleMs, long nowMs) {
-        boolean isFirst = !taken.containsKey(Step.FORGET_IDLE);
-        boolean hasChanged = idleMs > 2 * loggedIdleMs || 2 * idleMs < loggedIdleMs;
-        if (isFirst || hasChanged && nowMs - loggedMs >= quietMs(policy)) {
-            loggedIdleMs = idleMs;
-            loggedMs = nowMs;
-            if (!isFirst) {
-                AgentLog.info("Tollgate now keeps idle producers for about " + StepMessages.time(idleMs)
-                        + " in the fullest topics. A later retry can write a duplicate");
-            }
+    /** Notes that entries were moved to disk. */
+    public void moved(long entries, long nowMs) {
+        Policy policy = planner.policy();
+        // If the mode moves entries only while logs load, the messages about those loads say so.
+        if (policy.allows(Capability.PACK)) {
+            needed(Step.MOVE, policy, 0, entries, nowMs);
         }
-        needed(Step.FORGET_IDLE, policy, usedBytes, count, nowMs);
     }
 
     /**
-     * Logs a step's beginning, once. The message about packing waits until startup is over, because
+     * Logs a step's beginning, once. A message about entries waits until startup is over, because
      * it would otherwise blame whichever topic loads first.
      */
     private void logBeginning(ActiveStep active, Policy policy) {
-        if (!active.isLogged && !(active.step == Step.PACK && diagnostics.isStarting())) {
+        if (!active.isLogged && !((active.step == Step.PACK || active.step == Step.MOVE) && diagnostics.isStarting())) {
             active.isLogged = true;
             AgentLog.warn(beginning(active.step, policy, active.usedBytes));
         }
@@ -179,39 +162,31 @@ public final class StepReporter {
     private String beginning(Step step, Policy policy, long usedBytes) {
         boolean isTaken = policy.allows(step.needs);
         String what = isTaken ? "Tollgate " + step.verb + "s" : policy.mode().would() + " " + step.verb;
-        // A harmful step began at 100 %, although an eviction has lowered the percentage again by
-        // now.
+        // Refusals began at 100 %, although the state may have shrunk again by now.
         long percent = step.number > 0 ? 100 : diagnostics.gauge().percent();
         // The gauge leaves out unpacked entries, so it can show 0 % beside a large size.
         String when = isTaken && step == Step.PACK ? " after packing" : "";
         String risk = isTaken ? riskOf(step, usedBytes) : "In this mode, it can fill the heap.";
         Kind cause = diagnostics.causeOf(step);
         return what + " " + step.whom + ": " + StepMessages.gauge(percent) + when + ". " + risk + " "
-                + diagnostics.origin(cause, policy) + " " + diagnostics.fix(cause) + otherFix(step, policy);
+                + diagnostics.origin(cause) + " " + diagnostics.fix(cause) + otherFix(policy);
     }
 
     private String riskOf(Step step, long usedBytes) {
         return switch (step) {
             case PACK -> "It took " + StepMessages.megabytes(usedBytes) + " before packing, which loses nothing.";
             case EXPIRE_SENSORS -> "Only metrics of idle clients are lost.";
-            case FORGET_IDLE ->
-                "A retry after about " + StepMessages.time(loggedIdleMs) + " can now write a duplicate.";
+            case MOVE -> "Nothing is lost, but a broker without the agent could no longer hold them.";
             case REFUSE -> "Messages and transactions of the heaviest clients can fail.";
-            case LAST_RESORT -> "Any retry can now write a duplicate, or out of order.";
         };
     }
 
     /**
      * Returns a further piece of advice for a step's message, or an empty string. In mode {@code
-     * observe}, it advises a switch to {@code pack}, not to {@code enforce}, which could harm
-     * clients at once.
+     * observe}, it advises a switch to {@code pack}, because {@code enforce} could refuse at once.
      */
-    private static String otherFix(Step step, Policy policy) {
-        if (!policy.allows(Capability.PACK)) {
-            return ". Set " + Setting.MODE.key + " = pack";
-        }
-        boolean hasForgottenActive = step == Step.LAST_RESORT && policy.allows(step.needs);
-        return hasForgottenActive ? ". Give all brokers the agent and the same heap" : "";
+    private static String otherFix(Policy policy) {
+        return policy.allows(Capability.PACK) ? "" : ". Set " + Setting.MODE.key + " = pack";
     }
 
     /** Ends the steps that are no longer needed, and logs the beginnings that had to wait. */
@@ -249,7 +224,7 @@ public final class StepReporter {
     }
 
     private static long quietMs(Policy policy) {
-        return Math.max(policy.minIdleMs(), MIN_QUIET_MS);
+        return Math.max(policy.windowMs(), MIN_QUIET_MS);
     }
 
     /** Returns the {@code HeapStep} number of the most harmful step that is being taken, or 0. */

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
  * block or page that has become small is merged with the next one, so that removals do not fragment
  * the result.
  */
-final class RunBuilder {
+final class PagesBuilder {
     /** The number of entries below which a new block is merged with the next block. */
     private static final int MIN_ENTRIES = BlockFormat.MAX_ENTRIES / 4;
     /** The number of blocks below which a new page is merged with the next page. */

@@ -1,0 +1,155 @@
+package io.tollgate.kafka.heap.snapshot;
+
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.log.Lasting;
+import io.tollgate.kafka.pack.EntryStore;
+import io.tollgate.kafka.pack.RunMerge;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+
+/**
+ * Writes and merges the files of the logs' {@link EntryStore}s, as far as the disks have space. Slow
+ * work runs on the <i>file thread</i> ({@code tollgate-files}).
+ *
+ * <p>A disk is <i>blocked</i> from a failed write until one works again, or until none was tried for
+ * a minute. Bounded: each log has at most one task in the file thread's queue.
+ */
+public final class StoreFiles {
+    /** The number of runs from which a writer merges them itself, because the file thread lags. */
+    private static final int MAX_RUNS = 32;
+
+    /** The pause between two tries to write to a blocked disk, in milliseconds. */
+    private static final long RETRY_MS = 5_000;
+
+    private static final long BLOCKED_MS = 60_000;
+
+    /** A write into one of Kafka's {@code log.dirs}, which returns the bytes that it has written. */
+    private interface Write {
+        long to(Path disk) throws IOException;
+    }
+
+    private final Jvm jvm;
+    private final DiskSpace space;
+    private final Consumer<Throwable> faults;
+
+    /** The time of the latest failed write, for each blocked disk. */
+    private final Map<String, Long> failedMs = new ConcurrentHashMap<>();
+
+    private final Set<TrackedLog> waiting = ConcurrentHashMap.newKeySet();
+    private final AtomicLong writtenBytes = new AtomicLong();
+    private final Lasting trouble = new Lasting();
+
+    public StoreFiles(Jvm jvm, DiskSpace space, Consumer<Throwable> faults) {
+        this.jvm = jvm;
+        this.space = space;
+        this.faults = faults;
+    }
+
+    /** Whether any disk is blocked. */
+    public boolean isBlocked() {
+        failedMs.values().removeIf(timeMs -> jvm.nowMs() - timeMs >= BLOCKED_MS);
+        return !failedMs.isEmpty();
+    }
+
+    /** Whether it is too early for another write to this log's disk. */
+    boolean hasJustFailed(TrackedLog log) {
+        Long timeMs = failedMs.get(log.state().disk());
+        return timeMs != null && jvm.nowMs() - timeMs < RETRY_MS;
+    }
+
+    public long writtenBytes() {
+        return writtenBytes.get();
+    }
+
+    /**
+     * Moves packed entries from the heap into a log's store, and returns about how many.
+     *
+     * @throws IOException if the disk is blocked. The entries then stay in the heap
+     */
+    long add(TrackedLog log, long maxHeapBytes) throws IOException {
+        long before = log.size().storedEntries();
+        long bytes = Math.min(maxHeapBytes, log.size().movableBytes());
+        write(log, bytes, true, disk -> log.moveToDisk(maxHeapBytes, disk));
+        long moved = Math.max(0, log.size().storedEntries() - before);
+        if (log.isLoading() || storeOf(log).runs() >= MAX_RUNS) {
+            merge(log);
+        } else {
+            tidyLater(log);
+        }
+        return moved;
+    }
+
+    private void write(TrackedLog log, long bytes, boolean isGrowth, Write write) throws IOException {
+        String disk = log.state().disk();
+        try {
+            Closeable claim = space.claimForStore(log, bytes, isGrowth);
+            try (claim) {
+                writtenBytes.addAndGet(write.to(Path.of(disk)));
+            }
+        } catch (IOException e) {
+            failedMs.put(disk, jvm.nowMs());
+            if (trouble.isNews(jvm.nowMs())) {
+                AgentLog.warn("Tollgate cannot move producers to " + disk + " (" + e + "). They stay in the heap, and"
+                        + " mode enforce refuses the heaviest clients. If the heap cannot hold them either, that log"
+                        + " directory fails. Check that disk, and free space on it");
+            }
+            throw e;
+        }
+        // A merge needs less free space, so its success says nothing about new entries.
+        if (isGrowth) {
+            failedMs.remove(disk);
+        }
+    }
+
+    /**
+     * Lets the file thread count the expired entries in an open log's store, and merge its runs. Call
+     * it when the store has changed.
+     */
+    public void tidyLater(TrackedLog log) {
+        if (log.isOpen() && storeOf(log).runs() > 0 && waiting.add(log)) {
+            jvm.background().execute(() -> tidy(log));
+        }
+    }
+
+    private void tidy(TrackedLog log) {
+        // Remove the log first, so that a change meanwhile schedules another task.
+        waiting.remove(log);
+        try {
+            while (storeOf(log).sweepNext()) {
+                jvm.pause();
+            }
+            merge(log);
+            log.withLock(log.state()::publishCount);
+            log.count();
+        } catch (Throwable e) {
+            // A failed read has been reported already.
+            if (!log.hasFailed()) {
+                faults.accept(e);
+            }
+        }
+    }
+
+    private void merge(TrackedLog log) {
+        try (RunMerge merge = storeOf(log).beginMerge()) {
+            if (merge != null) {
+                write(log, merge.bytes(), false, merge::write);
+                log.withLock(merge::commit);
+                log.count();
+            }
+        } catch (IOException e) {
+            // The runs stay as they are, and the next change tries again.
+        }
+    }
+
+    private static EntryStore storeOf(TrackedLog log) {
+        return log.state().producers().store();
+    }
+}

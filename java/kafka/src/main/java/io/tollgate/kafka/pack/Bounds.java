@@ -1,0 +1,59 @@
+package io.tollgate.kafka.pack;
+
+import java.util.List;
+
+/** Collects the counts and bounds of a {@link Chunk}. Add its parts in the order of their IDs. */
+final class Bounds {
+    long firstId;
+    long lastId;
+    int count;
+    int transactionalCount;
+    long oldestTimeMs = Long.MAX_VALUE;
+    long newestTimeMs = Long.MIN_VALUE;
+    long highestNonTransactionalRank = Long.MIN_VALUE;
+
+    static Bounds of(List<PackedEntry> entries) {
+        Bounds bounds = new Bounds();
+        for (PackedEntry entry : entries) {
+            bounds.add(entry.producerId(), entry.lastTimeMs(), entry.isTransactional(), entry.rank());
+        }
+        return bounds;
+    }
+
+    static Bounds of(NonTransactionalRows rows) {
+        Bounds bounds = new Bounds();
+        for (int row = 0; row < rows.count(); row++) {
+            bounds.add(rows.producerId(row), rows.timeMs(row), false, rows.lastOffset(row));
+        }
+        return bounds;
+    }
+
+    static Bounds of(Chunk chunk) {
+        Bounds bounds = new Bounds();
+        bounds.add(chunk);
+        return bounds;
+    }
+
+    private void add(long producerId, long timeMs, boolean isTransactional, long rank) {
+        firstId = count == 0 ? producerId : firstId;
+        lastId = producerId;
+        count++;
+        oldestTimeMs = Math.min(oldestTimeMs, Block.forExpiry(timeMs));
+        newestTimeMs = Math.max(newestTimeMs, Block.forExpiry(timeMs));
+        if (isTransactional) {
+            transactionalCount++;
+        } else {
+            highestNonTransactionalRank = Math.max(highestNonTransactionalRank, rank);
+        }
+    }
+
+    void add(Chunk chunk) {
+        firstId = count == 0 ? chunk.firstId() : firstId;
+        lastId = chunk.lastId();
+        count += chunk.count();
+        transactionalCount += chunk.transactionalCount();
+        oldestTimeMs = Math.min(oldestTimeMs, chunk.oldestTimeMs());
+        newestTimeMs = Math.max(newestTimeMs, chunk.newestTimeMs());
+        highestNonTransactionalRank = Math.max(highestNonTransactionalRank, chunk.highestRank(false));
+    }
+}

@@ -1,0 +1,75 @@
+package io.tollgate.kafka.pack;
+
+import java.util.List;
+
+/**
+ * An immutable group of packed entries with neighbouring producer IDs: a {@link Block} in the heap,
+ * or an {@link Extent} on disk. It keeps the bounds of their IDs, timestamps and {@linkplain
+ * PackedEntry#rank ranks}, so that a search can skip it without decoding it.
+ *
+ * <p>The bounds may be wider than the entries need, and an extent's counts include the entries that
+ * were removed from it. A timestamp that Kafka would never expire counts as the newest possible one
+ * ({@link Block#forExpiry}).
+ */
+public abstract class Chunk {
+    private final long firstId;
+    private final long lastId;
+    private final int count;
+    private final int transactionalCount;
+    private final long oldestTimeMs;
+    private final long newestTimeMs;
+    private final long highestNonTransactionalRank;
+
+    Chunk(Bounds bounds) {
+        firstId = bounds.firstId;
+        lastId = bounds.lastId;
+        count = bounds.count;
+        transactionalCount = bounds.transactionalCount;
+        oldestTimeMs = bounds.oldestTimeMs;
+        newestTimeMs = bounds.newestTimeMs;
+        highestNonTransactionalRank = bounds.highestNonTransactionalRank;
+    }
+
+    /** Decodes the entries into a new list, sorted by producer ID. */
+    public abstract List<PackedEntry> entries();
+
+    /** Returns the entries as blocks, sorted by producer ID. It decodes as few as it can. */
+    abstract List<Block> blocks();
+
+    /** Returns a high estimate of the bytes that the entries take in a file. */
+    abstract long fileBytes();
+
+    long firstId() {
+        return firstId;
+    }
+
+    long lastId() {
+        return lastId;
+    }
+
+    public int count() {
+        return count;
+    }
+
+    /** Returns the number of the transactional entries, or of the others. */
+    int count(boolean areTransactional) {
+        return areTransactional ? transactionalCount : count - transactionalCount;
+    }
+
+    int transactionalCount() {
+        return transactionalCount;
+    }
+
+    long oldestTimeMs() {
+        return oldestTimeMs;
+    }
+
+    long newestTimeMs() {
+        return newestTimeMs;
+    }
+
+    /** Returns an upper bound on the ranks of the transactional entries, or of the others. */
+    long highestRank(boolean areTransactional) {
+        return areTransactional ? newestTimeMs : highestNonTransactionalRank;
+    }
+}
