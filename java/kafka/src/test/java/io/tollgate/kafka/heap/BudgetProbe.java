@@ -2,20 +2,18 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
+import io.tollgate.kafka.heap.snapshot.Mover;
 import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
+import io.tollgate.kafka.heap.snapshot.StoreFiles;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.Planner;
-import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.Forecaster;
-import io.tollgate.kafka.heap.steps.Forgetter;
 import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.heap.steps.Packer;
 import io.tollgate.kafka.heap.steps.Sensors;
 import io.tollgate.kafka.heap.steps.StepReporter;
-import java.lang.reflect.Field;
-import java.util.function.ObjLongConsumer;
 
 /** Gives the tests of other packages the package-private parts of a {@link HeapBudget}. */
 public record BudgetProbe(HeapBudget budget) {
@@ -54,8 +52,12 @@ public record BudgetProbe(HeapBudget budget) {
         return budget.packer;
     }
 
-    public Forgetter forgetter() {
-        return budget.forgetter;
+    public Mover mover() {
+        return budget.mover;
+    }
+
+    public StoreFiles storeFiles() {
+        return budget.storeFiles;
     }
 
     public Sensors sensors() {
@@ -101,24 +103,8 @@ public record BudgetProbe(HeapBudget budget) {
         return budget.usage.unpacks();
     }
 
-    public long forgotten() {
-        return budget.forgetter.entries();
-    }
-
-    public long forgottenEarly() {
-        return budget.forgetter.early();
-    }
-
-    /** @param watcher gets the partition and the producer ID of each evicted entry */
-    @SuppressWarnings("unchecked")
-    public void watchForgetter(ObjLongConsumer<String> watcher) throws ReflectiveOperationException {
-        Field field = Forgetter.class.getDeclaredField("onEviction");
-        field.setAccessible(true);
-        ObjLongConsumer<TrackedLog> onEviction = (ObjLongConsumer<TrackedLog>) field.get(budget.forgetter);
-        field.set(budget.forgetter, (ObjLongConsumer<TrackedLog>) (log, id) -> {
-            onEviction.accept(log, id);
-            watcher.accept(log.state().topic() + "-" + log.state().partition(), id);
-        });
+    public long storedEntries() {
+        return budget.usage.storedEntries();
     }
 
     public long faults() {

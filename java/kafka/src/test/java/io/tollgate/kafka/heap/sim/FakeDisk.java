@@ -5,18 +5,22 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
-import java.util.UUID;
 
-/** A log directory for {@link FakeLog}s, with Kafka's files of the topic ID and leader epochs. */
+/** One of Kafka's {@code log.dirs} for {@link FakeLog}s: a real folder, which a test can break. */
 public final class FakeDisk implements AutoCloseable {
-    private final Path root = assertDoesNotThrow(() -> Files.createTempDirectory(fastFolder(), "disk"));
-    /** The start offset of each leader epoch, by log. */
-    private final Map<FakeLog, NavigableMap<Integer, Long>> epochs = new HashMap<>();
+    /** The disk of all logs that have no other. The store's files have no names, so none collide. */
+    static final Path SHARED = newFolder();
+
+    static {
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(SHARED.toFile())));
+    }
+
+    private final Path root = newFolder();
+    private final Path hidden = Path.of(root + ".hidden");
+
+    private static Path newFolder() {
+        return assertDoesNotThrow(() -> Files.createTempDirectory(fastFolder(), "disk"));
+    }
 
     /** Returns a folder in memory if there is one, because the agent syncs some of its files. */
     public static Path fastFolder() {
@@ -24,37 +28,29 @@ public final class FakeDisk implements AutoCloseable {
         return Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));
     }
 
-    /** Gives an empty log a directory. The log then keeps its records, for a replay. */
+    /** Gives a log a directory on this disk. */
     public void add(FakeLog log) {
-        log.directory = root.resolve(log.topic() + "-" + log.partition());
-        log.records = new ArrayList<>();
-        assertDoesNotThrow(() -> Files.createDirectory(log.directory));
-        newTopicId(log);
-        epochs.put(log, new TreeMap<>());
-        newEpoch(log);
+        String name = log.topic() + "-" + log.partition();
+        log.directory = root.resolve(name);
+        assertDoesNotThrow(() -> Files.createDirectory(folder().resolve(name)));
     }
 
-    public void newTopicId(FakeLog log) {
-        write(log, "partition.metadata", "version: 0\ntopic_id: " + UUID.randomUUID());
+    /**
+     * Lets each new file fail, or work again. Open files stay readable. For a disk that is only full,
+     * set {@link FakeMachine#freeBytes}.
+     */
+    public void setFailing(boolean isFailing) {
+        Path target = isFailing ? hidden : root;
+        assertDoesNotThrow(() -> Files.move(folder(), target));
     }
 
-    /** Begins the next leader epoch at the log's end. It replaces those that have no records. */
-    public void newEpoch(FakeLog log) {
-        NavigableMap<Integer, Long> starts = epochs.get(log);
-        starts.values().removeIf(start -> start >= log.endOffset);
-        starts.put(++log.leaderEpoch, log.endOffset);
-        StringBuilder text = new StringBuilder("0\n" + starts.size() + "\n");
-        starts.forEach((epoch, start) -> text.append(epoch + " " + start + "\n"));
-        write(log, "leader-epoch-checkpoint", text);
-    }
-
-    private static void write(FakeLog log, String name, CharSequence text) {
-        assertDoesNotThrow(() -> Files.writeString(log.directory.resolve(name), text));
+    private Path folder() {
+        return Files.exists(hidden) ? hidden : root;
     }
 
     @Override
     public void close() {
-        delete(root.toFile());
+        delete(folder().toFile());
     }
 
     private static void delete(File file) {
@@ -63,6 +59,6 @@ public final class FakeDisk implements AutoCloseable {
                 delete(child);
             }
         }
-        assertDoesNotThrow(() -> Files.delete(file.toPath()));
+        assertDoesNotThrow(() -> Files.deleteIfExists(file.toPath()));
     }
 }

@@ -3,10 +3,10 @@ package io.tollgate.kafka.heap.sim;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.state.TrackedLog;
-import io.tollgate.kafka.pack.Block;
-import io.tollgate.kafka.pack.PackedEntries;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.LongConsumer;
 import java.util.function.LongPredicate;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -38,7 +38,6 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     public int replicas = 1;
 
     public boolean isFirstOrSecondReplica = true;
-    public boolean isCatchingUp;
     /** Null, or each entry that it has been given. A new replica would copy these. */
     public List<PackedEntry> records;
 
@@ -47,21 +46,16 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     /** All entries that it has ever got. */
     public long added;
 
-    public boolean isCompacted;
     public long endOffset;
-    /** No such directory exists, unless a test names another. */
-    public Path directory = Path.of("no-disk", "log");
+    /** By default only its parent exists, which is all that the store needs. */
+    public Path directory = FakeDisk.SHARED.resolve("log");
+    /** Why the agent has taken this log's directory offline, or null. */
+    public volatile IOException failure;
 
     public long expirationMs = Long.MAX_VALUE;
     Predicate<FakeLog> beforeUnpacking = log -> true;
-    /** Runs while the agent takes a view of this log, if a {@link TinyBroker} has opened it. */
-    public Runnable duringView = () -> {};
     /** Runs each time that the agent asks for this log's directory. */
     public Runnable duringDirectoryCall = () -> {};
-    /** Gets each producer ID that was forgotten, unless it is null. */
-    public LongConsumer afterRemoval;
-    /** Gets the bytes that each step of an eviction has freed. */
-    LongConsumer afterStep = bytes -> {};
 
     /** The budget of the latest startup, and its object for this log. */
     private HeapBudget budget;
@@ -72,8 +66,6 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     private final int partition;
     private final ProducerMap<PackedEntry> entries = new ProducerMap<>(this, this);
     private final Set<Long> open = new HashSet<>();
-    /** When the budget last asked for the map, as it does just before it removes something. */
-    private volatile PackedEntries beforeChange = PackedEntries.EMPTY;
 
     public FakeLog(String topic) {
         this.topic = topic;
@@ -96,6 +88,11 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     void loadAgain(HeapBudget current) {
         budget = current;
         tracked = current.events().created(owner -> this);
+    }
+
+    /** Tells the budget that Kafka has loaded this log. */
+    public void open(HeapBudget current) {
+        current.events().opened(in(current), this, cause -> failure = cause);
     }
 
     /** @return whether the entry is new */
@@ -164,9 +161,9 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
         verifications.values().removeIf(timeMs -> wallMs - timeMs >= expirationMs);
     }
 
-    /** Differs between two runs that have packed or forgotten differently. */
+    /** Differs between two runs that have packed or moved differently. */
     List<Long> fingerprint() {
-        return List.of(endOffset, (long) entries(), entries.packed().heapBytes());
+        return List.of(endOffset, (long) entries(), stored(), packedBytes());
     }
 
     public void clear() {
@@ -186,6 +183,12 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
         return entries.size();
     }
 
+    /** Returns the number of entries on disk. */
+    public long stored() {
+        return entries.store().entries();
+    }
+
+    /** Returns the bytes of the packed entries in the heap, without the store's index. */
     public long packedBytes() {
         return entries.packed().heapBytes();
     }
@@ -194,9 +197,13 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
         TreeSet<Long> ids = new TreeSet<>();
         entries.freeze().unpacked().forEach(entry -> ids.add(entry.producerId()));
         packedEntries().forEach(entry -> ids.add(entry.producerId()));
+        entries.store()
+                .producerIds()
+                .forEachRemaining(group -> LongStream.of(group).forEach(ids::add));
         return ids;
     }
 
+    /** Returns the packed entries in the heap. */
     public Stream<PackedEntry> packedEntries() {
         return entries.packed().blocks().stream().flatMap(block -> block.entries().stream());
     }
@@ -229,7 +236,6 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
 
     @Override
     public ProducerMap<?> producers() {
-        beforeChange = entries.packed();
         return entries;
     }
 
@@ -254,17 +260,16 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     }
 
     @Override
-    public void publishCount() {
-        afterStep.accept(beforeChange.heapBytes() - packedBytes());
-        if (afterRemoval != null) {
-            Set<Block> changed = new HashSet<>(beforeChange.blocks());
-            entries.packed().blocks().forEach(changed::remove);
-            changed.stream()
-                    .flatMap(block -> block.entries().stream())
-                    .mapToLong(PackedEntry::producerId)
-                    .filter(id -> !has(id))
-                    .forEach(afterRemoval);
-        }
+    public void publishCount() {}
+
+    @Override
+    public RuntimeException storageError(IOException cause) {
+        return new UncheckedIOException(cause);
+    }
+
+    @Override
+    public RuntimeException failed(IOException cause) {
+        return tracked == null ? storageError(cause) : tracked.failed(cause);
     }
 
     @Override

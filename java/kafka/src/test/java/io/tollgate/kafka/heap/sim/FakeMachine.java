@@ -46,7 +46,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     /** What the partitions in open transactions take at the coordinator. */
     public long partitionBytes;
 
-    public LongSupplier freeBytes = () -> Long.MAX_VALUE;
+    /** What each disk has left. With 0, the disks are full. */
+    public volatile LongSupplier freeBytes = () -> Long.MAX_VALUE;
     /** What other threads do while the background thread is between two slices. */
     public Runnable duringPause = () -> {};
 
@@ -170,11 +171,6 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     public int replicasIfLeader(ProducerState log) {
         replicaLookups++;
         return ((FakeLog) log).replicas;
-    }
-
-    @Override
-    public boolean isCatchingUp(ProducerState log) {
-        return ((FakeLog) log).isCatchingUp;
     }
 
     @Override

@@ -52,7 +52,7 @@ public final class LogOnDisk {
         search.end();
         sinceSnapshot.forEach(this::apply);
         roll();
-        budget.events().opened(log.in(budget), log, () -> false);
+        log.open(budget);
     }
 
     private void add(PackedEntry entry) {

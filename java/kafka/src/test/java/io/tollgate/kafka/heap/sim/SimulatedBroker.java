@@ -25,7 +25,6 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.ObjLongConsumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import javax.management.ObjectName;
@@ -43,19 +42,18 @@ public final class SimulatedBroker implements AutoCloseable {
     public final FakeMachine machine;
     public final List<FakeLog> logs = new ArrayList<>();
     public HeapBudget budget;
-    /** Null until {@link #useDisk}. */
-    public FakeDisk disk;
+    public final FakeDisk disk = new FakeDisk();
+    /** Whether each later log keeps its records, which {@link #crash} needs. */
+    public boolean keepsRecords;
 
     /** The agent's threads get a processor after this number of requests, and when time passes. */
     public int lag = Integer.MAX_VALUE;
-    /** The batches that a fetcher appends after each slice that the background thread evicts. */
-    public int fetchedDuringEviction;
+    /** The batches that a fetcher appends after each slice that the background thread moves. */
+    public int fetchedDuringMove;
     /** Runs after each such group of batches. */
     Runnable afterArrivals = () -> {};
     /** The time of the records that clients write, as an offset from the broker's. */
     public long recordsAheadMs;
-    /** Hears of each write, just before it. */
-    public ObjLongConsumer<FakeLog> beforeWrite = (log, producerId) -> {};
 
     Runnable afterRefusal = () -> {};
     /** Runs after a crash, when the logs have loaded and the dynamic configs have yet to come. */
@@ -102,15 +100,10 @@ public final class SimulatedBroker implements AutoCloseable {
         return new BudgetProbe(budget);
     }
 
-    /** Gives each later log a directory, and lets the agent's file thread run. */
-    public void useDisk() {
-        disk = new FakeDisk();
-    }
-
     private void open(FakeLog log) {
         // As a load does.
         probe().usage().addEntries(log.entries());
-        budget.events().opened(log.in(budget), log, () -> log.isCompacted);
+        log.open(budget);
     }
 
     /** The logs keep their entries, as with a clean stop. */
@@ -120,7 +113,7 @@ public final class SimulatedBroker implements AutoCloseable {
         logs.forEach(this::open);
     }
 
-    /** Kafka replays each log from its start, so the forgotten entries come back. */
+    /** Kafka replays each log from its start. */
     public void crash() {
         stop();
         List<List<PackedEntry>> records = logs.stream().map(FakeLog::erase).toList();
@@ -129,7 +122,7 @@ public final class SimulatedBroker implements AutoCloseable {
         for (int i = 0; i < logs.size(); i++) {
             FakeLog log = logs.get(i);
             records.get(i).forEach(record -> copy(log, record));
-            budget.events().opened(log.in(budget), log, () -> log.isCompacted);
+            log.open(budget);
         }
         duringStartup.run();
         machine.isStarting = false;
@@ -143,12 +136,10 @@ public final class SimulatedBroker implements AutoCloseable {
         machine.sensors.clear();
     }
 
-    /** A follower copies records as fast as it can, and then joins the ISR. */
+    /** A follower copies records as fast as it can. */
     public void catchUp(FakeLog log, List<PackedEntry> records) {
-        log.isCatchingUp = true;
         Iterator<PackedEntry> next = records.iterator();
         fetch(records.size(), () -> copy(log, next.next()));
-        log.isCatchingUp = false;
     }
 
     private void copy(FakeLog log, PackedEntry record) {
@@ -167,7 +158,7 @@ public final class SimulatedBroker implements AutoCloseable {
         Queue<Runnable> left = new ArrayDeque<>(Collections.nCopies(batches, append));
         while (!left.isEmpty()) {
             if (++received % lag == 0) {
-                tickWithArrivals(() -> runFirst(fetchedDuringEviction, left));
+                tickWithArrivals(() -> runFirst(fetchedDuringMove, left));
             }
             runFirst(1, left);
         }
@@ -179,16 +170,16 @@ public final class SimulatedBroker implements AutoCloseable {
         }
     }
 
-    /** @param arrivals runs after each slice that the background thread evicts */
+    /** @param arrivals runs after each slice that the background thread moves */
     public void tickWithArrivals(Runnable arrivals) {
-        AtomicLong seen = new AtomicLong(forgotten());
+        AtomicLong seen = new AtomicLong(stored());
         machine.duringPause = () -> {
             // A fetcher that assists pauses, too, but cannot append meanwhile.
             boolean isFetcher = logs.stream().anyMatch(Thread::holdsLock);
-            if (!isFetcher && forgotten() > seen.get()) {
+            if (!isFetcher && stored() > seen.get()) {
                 arrivals.run();
                 afterArrivals.run();
-                seen.set(forgotten());
+                seen.set(stored());
             }
         };
         machine.tickIfDue();
@@ -196,8 +187,18 @@ public final class SimulatedBroker implements AutoCloseable {
     }
 
     /** By the logs, and not by what the budget believes. */
-    public long forgotten() {
+    public long stored() {
+        return logs.stream().mapToLong(FakeLog::stored).sum();
+    }
+
+    /** Returns the number of entries that the logs have got and no longer have, expired ones too. */
+    public long missing() {
         return logs.stream().mapToLong(log -> log.added - log.entries()).sum();
+    }
+
+    /** Whether the agent has failed the log directory. */
+    public boolean isOffline() {
+        return logs.stream().anyMatch(log -> log.failure != null);
     }
 
     /** Returns the records of new producers, evenly spread over a time that has just ended. */
@@ -224,9 +225,8 @@ public final class SimulatedBroker implements AutoCloseable {
             log.replicas = i == 0 ? copies : 0;
             log.isFirstOrSecondReplica = i < 2;
             log.beforeUnpacking = same -> budget.events().willUnpack(log.in(budget));
-            if (disk != null) {
-                disk.add(log);
-            }
+            log.records = keepsRecords ? new ArrayList<>() : null;
+            disk.add(log);
             logs.add(log);
             all.add(log);
             replicas.put(log, all);
@@ -276,9 +276,7 @@ public final class SimulatedBroker implements AutoCloseable {
             }
         }
         machine.tickIfDue();
-        if (disk != null) {
-            machine.runFileTasks();
-        }
+        machine.runFileTasks();
     }
 
     /** Kafka's own check for expired producers and verifications. */
@@ -411,7 +409,6 @@ public final class SimulatedBroker implements AutoCloseable {
     /** @param change returns whether it has added an entry */
     public void write(FakeLog log, long producerId, BooleanSupplier change) {
         synchronized (log) {
-            beforeWrite.accept(log, producerId);
             if (change.getAsBoolean()) {
                 budget.events().added(log.in(budget), producerId);
             }
@@ -442,7 +439,7 @@ public final class SimulatedBroker implements AutoCloseable {
         return bytes;
     }
 
-    /** Returns the bytes of transaction state, which can be neither packed nor evicted. */
+    /** Returns the bytes of transaction state, which can be neither packed nor moved. */
     public long transactionBytes() {
         long bytes = coordinatorBytes();
         for (FakeLog log : logs) {
@@ -474,8 +471,7 @@ public final class SimulatedBroker implements AutoCloseable {
     @Override
     public void close() {
         guard.close();
-        if (disk != null) {
-            disk.close();
-        }
+        logs.forEach(log -> log.producers().store().close());
+        disk.close();
     }
 }

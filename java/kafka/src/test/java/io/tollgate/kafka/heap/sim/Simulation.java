@@ -11,6 +11,7 @@ import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.sim.FakeRequests.Sender;
+import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.Lines;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -25,10 +26,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 
-/**
- * A broker in simulated time, with the default settings. It keeps its own record of when each entry
- * was used, so that tests can check what the budget believes.
- */
+/** A broker in simulated time, with the default settings. */
 public abstract class Simulation {
     public static final int BUDGET = FakeMachine.BUDGET;
     public static final long BUDGET_BYTES = FakeMachine.HEAP_BYTES / 4;
@@ -42,7 +40,8 @@ public abstract class Simulation {
     public static final long MINUTE = 60 * SECOND;
     public static final long HOUR = 60 * MINUTE;
     public static final long DAY = 24 * HOUR;
-    public static final long MIN_IDLE = 15 * MINUTE;
+    /** The time that counts as recent. */
+    public static final long WINDOW = Jvm.WINDOW_MS;
 
     protected final FakeMachine machine = new FakeMachine();
     protected final SimulatedBroker broker = new SimulatedBroker(machine, settings(Map.of()));
@@ -50,20 +49,13 @@ public abstract class Simulation {
     protected final BudgetProbe probe = broker.probe();
     protected final List<FakeLog> logs = broker.logs;
 
-    /** Of all entries that were forgotten. */
-    protected long shortestIdleMs = Long.MAX_VALUE;
     /** The maximum of {@link #stateInEntries} after any second. */
     protected long peak;
     /** The maximum of the bytes that the budget counted after any second. */
     protected long peakBytes;
 
     private final Lines lines = new Lines();
-    private final Map<FakeLog, Map<Long, Long>> usedMs = new HashMap<>();
     private final Set<Sender> resting = new HashSet<>();
-
-    protected Simulation() {
-        broker.beforeWrite = (log, producerId) -> usedMs.get(log).put(producerId, machine.nowMs);
-    }
 
     protected void change(Settings settings) {
         broker.change(settings);
@@ -80,7 +72,12 @@ public abstract class Simulation {
     /** Of a running broker that lacks nothing. */
     public static Policy policy(Settings settings, long heapBytes, long workingBytes) {
         return Policy.of(
-                settings, Conditions.of(settings, new Parts(), true, false), Phase.RUNNING, heapBytes, workingBytes);
+                settings,
+                Conditions.of(settings, new Parts(), true, false),
+                Phase.RUNNING,
+                heapBytes,
+                workingBytes,
+                WINDOW);
     }
 
     /** Returns the generator for a seed, mixed so that neighbouring seeds do not begin alike. */
@@ -96,17 +93,12 @@ public abstract class Simulation {
 
     /** An open log that this broker leads. */
     protected FakeLog log(String topic) {
-        FakeLog log = broker.addPartition(topic, 1).get(0);
-        Map<Long, Long> used = new HashMap<>();
-        usedMs.put(log, used);
-        log.afterRemoval = id -> shortestIdleMs = Math.min(shortestIdleMs, machine.nowMs - used.remove(id));
-        return log;
+        return broker.addPartition(topic, 1).get(0);
     }
 
     protected FakeLog newReplica(String topic) {
         FakeLog log = log(topic);
         log.replicas = 0;
-        log.isCatchingUp = true;
         return log;
     }
 
@@ -191,9 +183,9 @@ public abstract class Simulation {
         run(durationMs, durationMs < DAY ? SECOND : MINUTE, step -> {});
     }
 
-    /** Spreads {@code inMinIdle} calls evenly over each quarter of an hour. */
-    public static void atRate(long second, double inMinIdle, Runnable call) {
-        double perSecond = inMinIdle * SECOND / MIN_IDLE;
+    /** Spreads {@code inWindow} calls evenly over each quarter of an hour. */
+    public static void atRate(long second, double inWindow, Runnable call) {
+        double perSecond = inWindow * SECOND / WINDOW;
         for (long n = (long) (second * perSecond); n < (long) ((second + 1) * perSecond); n++) {
             call.run();
         }

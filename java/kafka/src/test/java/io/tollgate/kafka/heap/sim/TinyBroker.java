@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap.sim;
 
 import static io.tollgate.kafka.heap.sim.Simulation.HOUR;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
@@ -28,10 +29,10 @@ public final class TinyBroker {
     public final HeapBudget budget;
     public final BudgetProbe probe;
     public final List<FakeLog> logs = new ArrayList<>();
-    /** Its few entries have been idle for an hour. */
+    /** It has a few packed entries, which are an hour old. */
     public final FakeLog quiet;
 
-    /** The last resort begins at about 250 packed entries. */
+    /** Packed entries move to disk from about 60, which is beyond the stock limit. */
     public TinyBroker() {
         this(100);
     }
@@ -44,12 +45,6 @@ public final class TinyBroker {
         budget.configure(SETTINGS);
         quiet = log("quiet");
         addPacked(quiet, QUIET, HOUR);
-        letBecomeIdle(quiet);
-    }
-
-    public void letBecomeIdle(FakeLog log) {
-        tracked(log).observe(0, 1, machine.wallMs() - HOUR, Simulation.MIN_IDLE);
-        tracked(log).observe(HOUR, 1, machine.wallMs(), Simulation.MIN_IDLE);
     }
 
     public TrackedLog tracked(FakeLog log) {
@@ -60,23 +55,14 @@ public final class TinyBroker {
         FakeLog log = new FakeLog(topic, logs.size());
         log.beforeUnpacking = same -> budget.events().willUnpack(tracked(log));
         logs.add(log);
-        // Each view asks whether the log is compacted.
-        budget.events().opened(tracked(log), log, () -> {
-            log.duringView.run();
-            return false;
-        });
+        log.open(budget);
         return log;
     }
 
-    /** Returns a replica that catches up, and has copied this number of old producers. */
+    /** Returns a follower that has copied this number of old producers. */
     public FakeLog copy(String topic, int entries) {
         FakeLog log = log(topic);
         log.replicas = 0;
-        log.isCatchingUp = true;
-        // This event makes the budget ask whether the replica is behind.
-        synchronized (log) {
-            budget.events().began(tracked(log));
-        }
         addPacked(log, entries, HOUR);
         return log;
     }
@@ -126,14 +112,13 @@ public final class TinyBroker {
     }
 
     /** Only that part of a tick. A scheduler finds the faults of a short race sooner. */
-    public void forget() {
-        probe.forgetter().tick(probe.planner().current());
+    public void move() {
+        probe.mover().tick(probe.planner().current());
     }
 
     public void assertPromises() {
         assertUsageIsTheSum();
-        assertFoundOrCounted();
-        assertNoHarm();
+        assertNothingIsLost();
     }
 
     /** A further count cannot repair the usage, because it adds only a difference. */
@@ -141,29 +126,27 @@ public final class TinyBroker {
         assertEquals(0, probe.faults(), "faults");
         long bytes = 0;
         long packed = 0;
+        long stored = 0;
         for (FakeLog log : logs) {
             if (tracked(log).isOpen()) {
                 tracked(log).count();
                 Size size = Size.of(log);
                 bytes += size.all();
                 packed += size.packedEntries();
+                stored += size.storedEntries();
             }
         }
         assertEquals(bytes, probe.usage().all(), "bytes in Usage");
         assertEquals(packed, probe.usage().packedEntries(), "packed entries in Usage");
+        assertEquals(stored, probe.usage().storedEntries(), "stored entries in Usage");
     }
 
-    private void assertFoundOrCounted() {
-        long missing = 0;
+    /** Each log has each entry that it has got, and has it once. So none may have expired. */
+    public void assertNothingIsLost() {
         for (FakeLog log : logs) {
-            assertEquals(log.producerIds().size(), log.entries(), "distinct entries");
-            missing += log.added - log.entries();
+            assertNull(log.failure, "failure of the log directory");
+            assertEquals(log.added, log.entries(), "entries of " + log.topic());
+            assertEquals(log.added, log.producerIds().size(), "distinct entries of " + log.topic());
         }
-        assertEquals(missing, probe.forgetter().entries(), "entries counted as forgotten");
-    }
-
-    public void assertNoHarm() {
-        assertEquals(0, probe.forgetter().early(), "active entries forgotten");
-        assertEquals(QUIET, quiet.entries(), "entries of the quiet topic");
     }
 }
