@@ -22,7 +22,7 @@ class KafkaEntriesTest {
     void every_value_survives_in_an_entry_of_kafka() {
         List<PackedEntry> entries = Entries.extremeOnes(2_000, new Random(6));
         entries.add(Entries.open(12_345, 0));
-        ProducerMap<Object> map = (ProducerMap<Object>) KafkaEntries.newMap(null);
+        ProducerMap<Object> map = (ProducerMap<Object>) KafkaEntries.newMap(Entries.owner());
         KafkaEntries.fromPacked(entries).forEach(entry -> map.put(KafkaEntries.producerIdOf(entry), entry));
         assertEquals(entries, map.freeze().unpacked());
     }

@@ -54,8 +54,10 @@ class CapabilityTest {
         Set<Capability> allowed = EnumSet.noneOf(Capability.class);
         apply(true, "the mode is `" + conditions.mode().word() + "`", allowed);
         apply(!conditions.hasShare(), "the heap budget is 0", allowed);
-        boolean packs = allowed.contains(Capability.PACK) || conditions.hasPacked();
-        apply(phase == Phase.LOADING && packs, "the broker is starting up, and packs or has packed before", allowed);
+        apply(
+                phase == Phase.LOADING && conditions.hasPacked(),
+                "the broker is starting up, and has packed before",
+                allowed);
         apply(!conditions.fits(), "packing is incompatible with this Kafka version", allowed);
         apply(!conditions.hasEngine(), "the native library does not load", allowed);
         return allowed;

@@ -25,7 +25,7 @@ class BlockFormatTest {
 
             List<Long> ids = entries.stream().map(PackedEntry::producerId).toList();
             for (long id : List.of(ids.get(random.nextInt(ids.size())), Entries.anyLong(random))) {
-                assertEquals(ids.indexOf(id), BlockFormat.indexOf(bytes, id));
+                assertEquals(ids.indexOf(id), BlockFormat.indexOf(bytes, 0, id));
             }
         }
     }

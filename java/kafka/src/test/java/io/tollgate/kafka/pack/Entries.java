@@ -73,17 +73,26 @@ public final class Entries {
         return entries;
     }
 
-    /** Returns all entries, sorted by producer ID. An ID that is in both parts comes twice. */
+    /** Returns all entries, sorted by producer ID. An ID that is in two parts comes twice. */
     public static List<PackedEntry> of(ImmutableEntries immutable) {
-        List<PackedEntry> entries = of(immutable.packed());
-        entries.addAll(immutable.unpacked());
+        List<PackedEntry> entries = new ArrayList<>(immutable.all());
         entries.sort(PackedEntry.BY_ID);
         return entries;
     }
 
+    static ImmutableEntries inHeap(List<PackedEntry> unpacked, PackedEntries packed) {
+        return new ImmutableEntries(unpacked, packed, List.of(), 0);
+    }
+
+    /** Returns an owner that packs nothing. */
+    public static ProducerMap.Owner owner() {
+        return new ProducerMapTest();
+    }
+
     public static LastBatches lastBatches(List<PackedEntry> unpacked, PackedEntries packed) {
-        LastBatches batches = new LastBatches(unpacked.size(), packed);
-        unpacked.forEach(batches::add);
-        return batches;
+        ProducerMap<PackedEntry> map = new ProducerMapTest().map;
+        map.addBlocks(packed.blocks());
+        unpacked.forEach(entry -> map.put(entry.producerId(), entry));
+        return map.lastBatches(map);
     }
 }

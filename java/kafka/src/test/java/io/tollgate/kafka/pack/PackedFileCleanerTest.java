@@ -21,7 +21,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongPredicate;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,7 +38,6 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     private final NavigableMap<Long, List<PackedEntry>> promised = new TreeMap<>();
     private Random random = new Random(1);
     private volatile PackedEntries entries = PackedEntries.EMPTY;
-    private boolean hasForgotten;
     private long endOffset;
     private long nextId;
     private long freeBytes = Long.MAX_VALUE;
@@ -56,11 +54,6 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     @Override
     public long entries() {
         return entries.count();
-    }
-
-    @Override
-    public LongPredicate survivors() {
-        return hasForgotten ? entries::contains : null;
     }
 
     private Closeable claim(Path in, long bytes) throws IOException {
@@ -97,8 +90,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     }
 
     private void snapshot() throws IOException {
-        Selection selection =
-                new Selection(new ImmutableEntries(List.of(), entries), IN_SNAPSHOT, PackedEntry::lastTimeMs);
+        Selection selection = new Selection(Entries.inHeap(List.of(), entries), IN_SNAPSHOT, PackedEntry::lastTimeMs);
         folder.write(Listing.snapshot(directory, endOffset), selection, random.nextInt(), false);
         promised.put(endOffset, Entries.of(entries));
     }
@@ -152,22 +144,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         assertNothingIsLost();
     }
 
-    @Test
-    void what_was_forgotten_leaves_the_disk_during_a_flood_and_after_it() throws Exception {
-        hasForgotten = true;
-        for (int segment = 0; segment < 30; segment++) {
-            flood(FLOOD / 10);
-            forgetAllBut(FLOOD / 4);
-            roll();
-            assertSmall();
-        }
-        forgetAllBut(FLOOD / 40);
-        clean();
-        assertSmall();
-        assertTrue(load(endOffset).containsAll(Entries.of(entries)));
-    }
-
-    private void forgetAllBut(int newest) {
+    private void expireAllBut(int newest) {
         entries = entries.without(new PackedEntries.Range(0, nextId - newest - 1), entry -> true);
     }
 
@@ -204,7 +181,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         nowMs = floodMs;
         roll();
         nowMs += DAY_MS;
-        forgetAllBut(2 * IN_SNAPSHOT);
+        expireAllBut(2 * IN_SNAPSHOT);
         clean();
         assertSmall();
         assertEquals(Entries.of(entries), load(endOffset));

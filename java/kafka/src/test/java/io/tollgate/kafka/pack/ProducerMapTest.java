@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.pack.LastBatches.LastBatch;
-import io.tollgate.kafka.pack.PackedEntries.Range;
+import java.io.IOException;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -21,12 +21,12 @@ import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 
 class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owner {
-    private final ProducerMap<PackedEntry> map = new ProducerMap<>(this, this);
+    final ProducerMap<PackedEntry> map = new ProducerMap<>(this, this);
 
     private long copiesUntilFault = Long.MAX_VALUE;
     private boolean hasCapacity = true;
     private int packedBeforeUnpacking;
-    private List<Long> forgottenBeforeUnpacking = List.of();
+    private List<Long> removedBeforeUnpacking = List.of();
     private IntSupplier maxListed = () -> Integer.MAX_VALUE;
 
     @Override
@@ -46,13 +46,18 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     public boolean willUnpack() {
         assertFalse(Thread.holdsLock(map));
         map.pack(packedBeforeUnpacking);
-        map.removePacked(forgottenBeforeUnpacking);
+        map.removePacked(removedBeforeUnpacking);
         return hasCapacity;
     }
 
     @Override
     public int maxListed() {
         return maxListed.getAsInt();
+    }
+
+    @Override
+    public RuntimeException failed(IOException cause) {
+        return new StoreException(cause);
     }
 
     private void putAll(List<PackedEntry> entries) {
@@ -65,16 +70,14 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
 
     @Test
     void it_is_empty_only_when_a_map_of_kafka_would_be() {
-        map.addPacked(List.of(Entries.committed(1, 100)));
-        map.removePacked(new PackedEntries.Range(1, 1), forgotten -> true);
+        map.noteMissing(100);
         map.beginExpiry(109, 10);
         assertEquals(0, map.size());
         assertFalse(map.isEmpty());
         map.beginExpiry(110, 10);
         assertTrue(map.isEmpty());
 
-        map.addPacked(List.of(Entries.committed(1, 100)));
-        map.removePacked(new PackedEntries.Range(1, 1), entry -> entry.isExpired(110, 10));
+        map.noteMissing(100);
         assertFalse(map.isEmpty());
         map.clear();
         assertTrue(map.isEmpty());
@@ -99,10 +102,10 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
             assertEquals(model.size(), map.size());
             if (step % 250 == 0) {
                 assertEquals(List.copyOf(model.values()), Entries.of(map.freeze()));
-                LastBatches batches = map.lastBatches();
+                LastBatches batches = map.lastBatches(this);
                 model.forEach(
                         (key, its) -> assertEquals(new LastBatch(its.epoch(), its.lastOffset()), batches.find(key)));
-                assertEquals(model.containsKey(id), batches.contains(id));
+                assertEquals(model.containsKey(id), batches.find(id) != null);
             }
         }
         assertTrue(map.packed().count() > 128 && map.unpackedCount() > 0);
@@ -150,14 +153,6 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
             assertEquals(Entries.nonTransactionalOnes(0, 300), Entries.of(map.freeze()));
         }
         assertEquals(Entries.nonTransactional(7, 7), map.get(7L));
-    }
-
-    @Test
-    void a_fault_while_removing_removes_nothing() {
-        map.addPacked(Entries.nonTransactionalOnes(0, 300));
-        copiesUntilFault = 200;
-        assertThrows(OutOfMemoryError.class, () -> map.removePacked(new Range(0, 299), it -> toPacked(it) != null));
-        assertEquals(Entries.nonTransactionalOnes(0, 300), Entries.of(map.freeze()));
     }
 
     @Test
@@ -261,9 +256,9 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
     }
 
     @Test
-    void an_entry_that_is_forgotten_during_its_look_up_is_absent() {
+    void an_entry_that_is_removed_during_its_look_up_is_absent() {
         map.addPacked(Entries.nonTransactionalOnes(0, 10));
-        forgottenBeforeUnpacking = List.of(3L);
+        removedBeforeUnpacking = List.of(3L);
         assertNull(map.get(3L));
         assertEquals(9, map.size());
     }

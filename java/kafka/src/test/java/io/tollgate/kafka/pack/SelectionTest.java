@@ -44,7 +44,7 @@ class SelectionTest {
         List<PackedEntry> unpacked = new ArrayList<>();
         List<PackedEntry> packed = new ArrayList<>();
         entries.forEach(entry -> (entry.canBePacked() && random.nextInt(4) > 0 ? packed : unpacked).add(entry));
-        return new ImmutableEntries(unpacked, PackedEntries.EMPTY.with(packed));
+        return Entries.inHeap(unpacked, PackedEntries.EMPTY.with(packed));
     }
 
     @Test
@@ -77,7 +77,7 @@ class SelectionTest {
             entries.add(Entries.committed(id, id == 0 ? 8 : 7));
         }
         List<PackedEntry> chosen = new Selection(
-                        new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries)), 10, PackedEntry::rank)
+                        Entries.inHeap(List.of(), PackedEntries.EMPTY.with(entries)), 10, PackedEntry::rank)
                 .chosen();
         assertEquals(10, chosen.size());
         assertTrue(chosen.contains(entries.get(0)));
@@ -85,31 +85,29 @@ class SelectionTest {
 
     @ParameterizedTest(name = "the few are transactional: {0}")
     @ValueSource(booleans = {true, false})
-    void a_few_new_entries_that_a_sample_misses_are_not_displaced_by_the_other_kind(boolean areTransactional) {
+    void a_few_new_entries_are_not_displaced_by_the_other_kind(boolean areTransactional) {
         List<PackedEntry> entries = new ArrayList<>();
         for (int id = 0; id < 140_000; id++) {
             long rank = id < 20 ? 200_000 + id : id;
             entries.add(
                     (id < 20) == areTransactional ? Entries.committed(id, rank) : Entries.nonTransactional(id, rank));
         }
-        ImmutableEntries immutable = new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries));
+        ImmutableEntries immutable = Entries.inHeap(List.of(), PackedEntries.EMPTY.with(entries));
         List<PackedEntry> chosen = new Selection(immutable, 10_000, PackedEntry::rank).chosen();
-        assertTrue(chosen.size() <= 10_000 && chosen.size() > 8_000, chosen.size() + " were chosen");
+        assertEquals(10_000, chosen.size());
         assertTrue(chosen.containsAll(entries.subList(0, 20)));
     }
 
     @Test
-    void in_a_large_log_a_sample_finds_the_newest_and_keeps_the_limit() {
+    void in_a_large_log_it_finds_the_newest_and_keeps_the_limit() {
         List<PackedEntry> entries = new ArrayList<>(Entries.nonTransactionalOnes(0, 140_000));
         // An old producer that has just written.
         entries.set(3, Entries.nonTransactional(3, 140_000));
-        ImmutableEntries immutable = new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(entries));
-        assertTrue(
-                Ranks.of(immutable.packed().blocks(), List.of(), entry -> false).stride() > 1);
+        ImmutableEntries immutable = Entries.inHeap(List.of(), PackedEntries.EMPTY.with(entries));
 
         Set<PackedEntry> chosen = Set.copyOf(new Selection(immutable, 10_000, PackedEntry::rank).chosen());
-        assertTrue(chosen.size() <= 10_000, chosen.size() + " were chosen");
-        assertTrue(chosen.containsAll(entries.subList(132_000, 140_000)));
+        assertEquals(10_000, chosen.size());
+        assertTrue(chosen.containsAll(entries.subList(130_001, 140_000)));
         assertTrue(chosen.contains(entries.get(3)));
     }
 }

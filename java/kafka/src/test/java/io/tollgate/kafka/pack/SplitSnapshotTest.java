@@ -27,7 +27,7 @@ class SplitSnapshotTest {
     }
 
     private Path write(long offset, List<PackedEntry> packed, long maxEntries) throws IOException {
-        return write(offset, new ImmutableEntries(List.of(), PackedEntries.EMPTY.with(packed)), maxEntries);
+        return write(offset, Entries.inHeap(List.of(), PackedEntries.EMPTY.with(packed)), maxEntries);
     }
 
     private Path write(long offset, ImmutableEntries entries, long maxEntries) throws IOException {
@@ -57,7 +57,7 @@ class SplitSnapshotTest {
                     (random.nextInt(3) == 0 ? unpacked : packed).add(entry);
                 }
             }
-            ImmutableEntries immutable = new ImmutableEntries(unpacked, PackedEntries.EMPTY.with(packed));
+            ImmutableEntries immutable = Entries.inHeap(unpacked, PackedEntries.EMPTY.with(packed));
             long maxEntries = round % 3 == 0 ? round / 3 : random.nextLong(immutable.count());
             write(1, immutable, maxEntries);
             new PackedFolder(() -> folder).writeWhole(file(2, "snapshot"), immutable, false);
@@ -169,8 +169,7 @@ class SplitSnapshotTest {
     void a_snapshot_keeps_its_entries_if_the_last_step_of_replacing_it_fails() throws Exception {
         List<PackedEntry> entries = Entries.nonTransactionalOnes(0, 300);
         Path path = write(7, entries, 10);
-        Selection larger =
-                new Selection(new ImmutableEntries(entries, PackedEntries.EMPTY), 100, PackedEntry::lastTimeMs);
+        Selection larger = new Selection(Entries.inHeap(entries, PackedEntries.EMPTY), 100, PackedEntry::lastTimeMs);
         // No file can be renamed over a directory.
         Path aside = Files.move(path, folder.resolve("aside"));
         Files.createDirectory(path);

@@ -15,6 +15,7 @@ public final class Stored implements Chains.Sink {
     final Map<Long, PackedEntry> entries = new TreeMap<>();
 
     private final Set<Long> sinceFlush = new HashSet<>();
+    private final EntryStore store = new EntryStore(StoreException::new);
 
     /** Returns the entries of a snapshot and its packed files, sorted by producer ID. */
     public static List<PackedEntry> load(Path file) throws IOException, UnusableFileException {
@@ -32,6 +33,16 @@ public final class Stored implements Chains.Sink {
         Stored stored = new Stored();
         snapshot.readSnapshot(0, stored::add, stored::put);
         return stored.entries;
+    }
+
+    @Override
+    public EntryStore store() {
+        return store;
+    }
+
+    @Override
+    public boolean keeps(PackedEntry entry) {
+        return true;
     }
 
     @Override
@@ -54,6 +65,8 @@ public final class Stored implements Chains.Sink {
 
     @Override
     public void flush() {
+        store.chunks().forEach(run -> run.forEach(extent -> extent.entries().forEach(this::put)));
+        store.clear();
         sinceFlush.clear();
     }
 }

@@ -18,14 +18,13 @@ class DiagnosisTest {
             HeapNextStepSeconds=259200                | OK       | watches                        |
             HeapNextStepSeconds=10800                 | WARNING  | watches; limit in about 3 h    | Reuse
             HeapNextStepSeconds=0                     | WARNING  | watches; limit in about 1 min  | Reuse
-            HeapStep=1 HeapLimitPercent=94            | WARNING  | forgets idle producers         | Reuse
+            StoredEntries=9 PackedEntries=9           | WARNING  | keeps producers on disk        | Reuse
             HeapStep=2 HeapLimitPercent=100           | CRITICAL | refuses new producers          | mode=pack
-            HeapStep=3 HeapLimitPercent=100           | CRITICAL | forgets active producers       | Reuse
+            StoreBlocked=1                            | CRITICAL | cannot move producers to disk  | names the disk
             HeapStep=2 HeapNextStepSeconds=0          | WARNING  | refused new producers lately   | Reuse
             HeapStep=2 HeapLimitPercent=100 Mode=pack | WARNING  | would refuse new producers     | Mode pack does not
-            HeapStep=3 HeapLimitPercent=100 Mode=pack | WARNING  | would forget active producers  | any retry
-            HeapStep=3 HeapLimitPercent=20 Mode=pack  | WARNING  | would forget active producers  | below its limit
-            HeapStepTaken=3 Mode=pack                 | WARNING  | forgot active producers lately | Reuse
+            HeapStep=2 HeapLimitPercent=95 Mode=pack  | WARNING  | would refuse new producers     | messages could fail
+            HeapStep=2 HeapLimitPercent=20 Mode=pack  | WARNING  | would refuse new producers     | below its limit
             Mode=observe                              | OK       | watches                        |
             Mode=observe HeapUsedBytes=1001           | WARNING  | would pack producers           | Mode observe does
             Mode=off                                  | WARNING  | does not bound the heap        | quota.mode
@@ -51,6 +50,14 @@ class DiagnosisTest {
         Row row = Diagnosis.of("b", new Reading(FakeBean.attributes(changes), 1));
         assertEquals(Health.WARNING, row.health());
         assertEquals("watches; " + verb + " 1 user by quota", row.now());
+    }
+
+    @Test
+    void a_blocked_store_needs_its_refusals() {
+        Row row = Diagnosis.of(
+                "b", new Reading(FakeBean.attributes("StoreBlocked=1 HeapStep=2 HeapLimitPercent=100"), 0));
+        assertEquals(Health.CRITICAL, row.health());
+        assertFalse(row.next().contains("mode=pack"), row.next());
     }
 
     @Test
