@@ -166,6 +166,9 @@ public final class EntryStore {
         boolean rewritesNewest = newest != null && newest.merge == null && newest.liveBytes() < SMALL_RUN_BYTES;
         Run run = files.write(List.of(List.copyOf(blocks), rewritesNewest ? newest.chunks() : List.of()), disk);
         replace(rewritesNewest ? List.of(newest) : List.of(), run);
+        if (rewritesNewest) {
+            newest.file.close();
+        }
         return run.fileBytes;
     }
 
@@ -178,7 +181,7 @@ public final class EntryStore {
         replace(List.of(), files.adopt(file, isLive));
     }
 
-    /** Puts a run in the place of these neighbouring runs, or after all runs if there are none. */
+    /** Puts a run in the place of these neighbouring runs, or after all runs if there are none. The caller closes their files. */
     synchronized void replace(List<Run> replaced, Run run) {
         int index = replaced.isEmpty() ? runs.size() : runs.indexOf(replaced.get(0));
         if (run.entries() > 0) {
@@ -188,7 +191,6 @@ public final class EntryStore {
         }
         runs.removeAll(replaced);
         changed();
-        replaced.forEach(old -> old.file.close());
     }
 
     /** Removes the entries up to this timestamp. Reads nothing. The caller holds the log's lock. */

@@ -32,8 +32,10 @@ public final class RunMerge implements AutoCloseable {
     @GuardedBy("store")
     private long expiredMs = Long.MIN_VALUE;
 
-    /** The merged run, from {@link #write} until the store has taken it. */
+    /** The merged run, or null until {@link #write} has succeeded. */
     private Run result;
+
+    private boolean isCommitted;
 
     /** Begins a merge. The caller holds the store's monitor. */
     RunMerge(EntryStore store, RunFiles files, List<Run> inputs) {
@@ -102,17 +104,20 @@ public final class RunMerge implements AutoCloseable {
                 catchUp();
                 result.expire(expiredMs);
                 store.replace(inputs, result);
-                result = null;
+                isCommitted = true;
             }
         }
     }
 
+    /** Closes the files that are no longer needed. That can take long, so hold no lock. */
     @Override
     public void close() {
         synchronized (store) {
             inputs.forEach(run -> run.merge = null);
         }
-        if (result != null) {
+        if (isCommitted) {
+            inputs.forEach(run -> run.file.close());
+        } else if (result != null) {
             result.file.close();
         }
     }
