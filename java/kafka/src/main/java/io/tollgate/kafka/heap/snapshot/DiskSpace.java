@@ -66,15 +66,15 @@ public final class DiskSpace {
     /**
      * Claims disk space for a file of a log's store.
      *
-     * @param isGrowth whether the file has new entries. They must also leave space for a second copy
+     * @param keepsReserve whether the file must also leave space for a second copy
      *     of the store, which the next snapshots and merges need
      */
-    Closeable claimForStore(TrackedLog log, long bytes, boolean isGrowth) throws IOException {
+    Closeable claimForStore(TrackedLog log, long bytes, boolean keepsReserve) throws IOException {
         Path directory = log.state().directory();
         if (log.isLoading()) {
             return claimInLoad(directory, bytes);
         }
-        return claim(directory, bytes, headroom() + (isGrowth ? usage.storeBytes() : 0));
+        return claim(directory, bytes, headroom() + (keepsReserve ? usage.storeBytes() : 0));
     }
 
     private Closeable claim(Path directory, long bytes, long headroom) throws IOException {

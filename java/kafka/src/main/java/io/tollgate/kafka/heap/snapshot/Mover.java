@@ -125,7 +125,7 @@ public final class Mover {
             return false;
         }
         try {
-            long entries = files.add(log, MAX_BYTES);
+            long entries = files.add(log, MAX_BYTES, isUrgent);
             steps.moved(entries, jvm.nowMs());
             return true;
         } catch (IOException e) {

@@ -71,13 +71,14 @@ public final class StoreFiles {
 
     /**
      * Moves packed entries from the heap into a log's store, and returns about how many.
-     *
+     * @param isUrgent whether the log directory would otherwise fail. The entries may then take the
+     *     space that is kept for a second copy of the store
      * @throws IOException if the disk is blocked. The entries then stay in the heap
      */
-    long add(TrackedLog log, long maxHeapBytes) throws IOException {
+    long add(TrackedLog log, long maxHeapBytes, boolean isUrgent) throws IOException {
         long before = log.size().storedEntries();
         long bytes = Math.min(maxHeapBytes, log.size().movableBytes());
-        write(log, bytes, true, disk -> log.moveToDisk(maxHeapBytes, disk));
+        write(log, bytes, !isUrgent, disk -> log.moveToDisk(maxHeapBytes, disk));
         long moved = Math.max(0, log.size().storedEntries() - before);
         if (log.isLoading() || storeOf(log).runs() >= MAX_RUNS) {
             merge(log);
@@ -87,10 +88,10 @@ public final class StoreFiles {
         return moved;
     }
 
-    private void write(TrackedLog log, long bytes, boolean isGrowth, Write write) throws IOException {
+    private void write(TrackedLog log, long bytes, boolean keepsReserve, Write write) throws IOException {
         String disk = log.state().disk();
         try {
-            Closeable claim = space.claimForStore(log, bytes, isGrowth);
+            Closeable claim = space.claimForStore(log, bytes, keepsReserve);
             try (claim) {
                 writtenBytes.addAndGet(write.to(Path.of(disk)));
             }
@@ -103,8 +104,8 @@ public final class StoreFiles {
             }
             throw e;
         }
-        // A merge needs less free space, so its success says nothing about new entries.
-        if (isGrowth) {
+        // Other writes need less free space, so their success does not unblock the disk.
+        if (keepsReserve) {
             failedMs.remove(disk);
         }
     }
