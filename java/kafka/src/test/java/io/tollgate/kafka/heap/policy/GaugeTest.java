@@ -8,13 +8,14 @@ import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.FakeRequests.Sender;
 import io.tollgate.kafka.heap.sim.Simulation;
+import io.tollgate.kafka.heap.state.Size;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The gauge rises evenly with a leak, and is full when the harm begins. */
+/** The gauge rises evenly with state that cannot leave the heap, and is full when refusals begin. */
 class GaugeTest extends Simulation {
     private static final Sender LEAK = Sender.of("leak", 1).withClientId("export");
 
@@ -58,9 +59,31 @@ class GaugeTest extends Simulation {
     }
 
     @Test
-    void entries_fill_the_gauge() {
-        assertRisesEvenly(() -> broker.produce(LEAK, newProducerId(), events));
+    void entries_that_move_to_disk_leave_the_gauge_low() {
+        for (int producer = 0; producer < 4 * BUDGET; producer++) {
+            assertTrue(broker.produce(LEAK, newProducerId(), events));
+            broker.advance(200);
+            // Within the stock limit, packed entries cannot move.
+            assertTrue(gauge() <= 100 * STOCK / (2 * BUDGET), "gauge " + gauge());
+        }
+        assertTrue(broker.stored() > 3 * BUDGET);
+        assertEquals(100.0 * Size.of(events.get(0)).indexBytes() / (2 * BUDGET_BYTES), gauge(), 1);
         assertNames("entries", "events");
+    }
+
+    @Test
+    void a_full_disk_fills_the_gauge_until_it_has_space_again() {
+        machine.freeBytes = () -> 0;
+        while (broker.produce(LEAK, newProducerId(), events)) {
+            assertTrue(stateInEntries() < BUDGET, "nothing is refused");
+            broker.advance(200);
+        }
+        assertEquals(100, gauge());
+        assertNames("entries", "events");
+
+        machine.freeBytes = () -> Long.MAX_VALUE;
+        idle(10 * SECOND);
+        assertTrue(gauge() < 5, "gauge " + gauge());
     }
 
     @Test
@@ -86,7 +109,7 @@ class GaugeTest extends Simulation {
     @Test
     void active_sensors_fill_the_gauge() {
         machine.sensors.bytesEach = 1_000;
-        run(MINUTE, second -> atRate(second, 50 * 900, this::startWithNewClientId));
+        run(MINUTE, second -> atRate(second, 100 * 900, this::startWithNewClientId));
         assertEquals(2, broker.jmx("HeapStep"));
         idle(MINUTE);
         assertTrue(gauge() < 25, "idle sensors leave it at " + gauge());

@@ -1,11 +1,14 @@
 package io.tollgate.kafka.heap.policy;
 
+import static io.tollgate.kafka.heap.sim.Simulation.DAY;
 import static io.tollgate.kafka.heap.sim.Simulation.HOUR;
-import static io.tollgate.kafka.heap.sim.Simulation.MIN_IDLE;
+import static io.tollgate.kafka.heap.sim.Simulation.MINUTE;
 import static io.tollgate.kafka.heap.sim.Simulation.SECOND;
+import static io.tollgate.kafka.heap.sim.Simulation.WINDOW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.heap.sim.Simulation;
 import java.util.List;
 import java.util.Map;
@@ -16,13 +19,15 @@ class LedgerTest {
     private static final long BUDGET_BYTES = 1L << 30;
     private static final Policy POLICY = Simulation.policy(Simulation.settings(Map.of()), 4 * BUDGET_BYTES, 0);
     private static final Plan UNLIMITED = planFor(Amounts.NONE);
+    private static final Plan BLOCKED = planFor(Amounts.NONE.plus(Kind.PACKED, BUDGET_BYTES));
     private static final Requester LEAK = new Requester("leak", null, 1, false);
     private static final Amounts ENTRY = Amounts.NONE.plus(Kind.PACKED, 16);
 
     private final Ledger ledger = new Ledger();
 
+    /** The store is blocked, so entries are limited as soon as they exceed half of the budget. */
     private static Plan planFor(Amounts state) {
-        return Plan.of(POLICY, new UsageSnapshot(state, state, 0, 0, 1, false, false));
+        return Plan.of(POLICY, new UsageSnapshot(state, state, 0, StoreState.BLOCKED, 0, 1, false));
     }
 
     /** The leak adds a budget of entries and one of another kind. Returns the plan after that. */
@@ -43,22 +48,59 @@ class LedgerTest {
         assertEquals(0, ledger.waitMs(LEAK, ENTRY, plan, 0));
     }
 
-    /** By default, entries and open transactions have the same window. */
     @Test
-    void a_heavy_client_gets_one_pool_in_a_window_for_all_limited_kinds_together() {
+    void a_heavy_client_gets_one_pool_for_all_limited_kinds_together() {
         Plan plan = leakEntriesAnd(Kind.TRANSACTIONS);
         long poolBytes = plan.pools().poolBytes();
-        long admittedBytes = 0;
-        for (long nowMs = 0; nowMs < MIN_IDLE; nowMs += SECOND) {
-            for (Kind kind : plan.rateLimitedKinds()) {
-                Amounts asked = Amounts.NONE.plus(kind, poolBytes / 100);
-                if (ledger.waitMs(LEAK, asked, plan, nowMs) == 0) {
-                    ledger.charge(LEAK, null, asked, plan, nowMs);
-                    admittedBytes += asked.of(kind);
-                }
+        long aliveBytes = 0;
+        // Kafka ends the transactions after a quarter of an hour, and the entries after a day.
+        for (Kind kind : plan.rateLimitedKinds()) {
+            Amounts asked = Amounts.NONE.plus(kind, poolBytes / 100);
+            aliveBytes += admitted(asked, SECOND, POLICY.lifetimeMs(kind), plan);
+        }
+        assertEquals(1, (double) aliveBytes / poolBytes, 0.05);
+    }
+
+    /** Returns the bytes that the leak gets if it asks at this interval, from time 0 on. */
+    private long admitted(Amounts asked, long intervalMs, long endMs, Plan plan) {
+        long bytes = 0;
+        for (long nowMs = 0; nowMs < endMs; nowMs += intervalMs) {
+            if (ledger.waitMs(LEAK, asked, plan, nowMs) == 0) {
+                ledger.charge(LEAK, null, asked, plan, nowMs);
+                bytes += asked.of(Kind.ALL);
             }
         }
-        assertEquals(1, (double) admittedBytes / poolBytes, 0.05);
+        return bytes;
+    }
+
+    @Test
+    void entries_that_cannot_move_stay_charged_until_they_expire() {
+        ledger.charge(LEAK, null, ENTRY, BLOCKED, 0);
+        ledger.sweep(BLOCKED, DAY - 1);
+        assertEquals(List.of(new UserBytes("leak", 16)), ledger.bytesByUser(Kind.PACKED, BLOCKED, DAY - 1));
+        assertEquals(List.of(), ledger.bytesByUser(Kind.PACKED, BLOCKED, 2 * DAY));
+    }
+
+    @Test
+    void entries_that_can_move_stay_charged_only_for_a_window() {
+        ledger.charge(LEAK, null, ENTRY, UNLIMITED, 0);
+        assertEquals(List.of(new UserBytes("leak", 16)), ledger.bytesByUser(Kind.PACKED, UNLIMITED, WINDOW - 1));
+        assertEquals(List.of(), ledger.bytesByUser(Kind.PACKED, UNLIMITED, 2 * WINDOW));
+    }
+
+    /** By what it adds in any one window, this leak would be light all day. */
+    @Test
+    void a_slow_leak_cannot_drain_the_pools_while_the_store_is_blocked() {
+        long poolBytes = BLOCKED.pools().poolBytes();
+        long bytes = admitted(Amounts.NONE.plus(Kind.PACKED, poolBytes / 500), MINUTE, DAY, BLOCKED);
+        assertTrue(bytes < 1.4 * poolBytes, "the leak has got " + (double) bytes / poolBytes + " pools");
+
+        // Make the rate-limited pool wait, so that only a light client passes.
+        ledger.charge(LEAK, null, Amounts.NONE.plus(Kind.PACKED, poolBytes), BLOCKED, DAY);
+        Amounts tenth = Amounts.NONE.plus(Kind.PACKED, poolBytes / 10);
+        assertTrue(ledger.waitMs(LEAK, tenth, BLOCKED, DAY) > 0);
+        assertEquals(0, ledger.waitMs(new Requester("billing", null, 1, false), tenth, BLOCKED, DAY));
+        assertEquals(0, ledger.waitMs(new Requester("leak", null, 2, false), tenth, BLOCKED, DAY));
     }
 
     /** Each user takes two accounts: its own, and that of its address. */
@@ -66,10 +108,10 @@ class LedgerTest {
     void a_sweep_frees_the_expired_accounts_and_no_others() {
         int quarter = Ledger.ACCOUNTS / 4;
         chargeUsers("expired", quarter, 0);
-        chargeUsers("recent", quarter, MIN_IDLE);
+        chargeUsers("recent", quarter, WINDOW);
 
-        long nowMs = 3 * MIN_IDLE / 2;
-        ledger.sweep(POLICY, nowMs);
+        long nowMs = 3 * WINDOW / 2;
+        ledger.sweep(UNLIMITED, nowMs);
         chargeUsers("new", quarter, nowMs);
         assertEquals(0, ledger.sharedAccountUses());
         chargeUsers("one-too-many", 1, nowMs);

@@ -36,20 +36,20 @@ class LimitsTest {
         Limits limits = limits(6_144, "true");
         assertEquals(1_536 * MB, limits.budget());
         assertEquals(3_072 * MB, limits.refusalThreshold());
-        assertEquals(2.5, (double) limits.lastResort() / limits.budget(), 0.03);
+        assertEquals(2.5, (double) limits.ceiling() / limits.budget(), 0.03);
     }
 
     @Test
-    void the_log_cleaners_buffer_lowers_the_last_resort_of_a_small_heap() {
-        assertTrue(Limits.of(256 * MB, 0.25, 128 * MB).lastResort() + 128 * MB < 256 * MB);
+    void the_log_cleaners_buffer_lowers_the_ceiling_of_a_small_heap() {
+        assertTrue(Limits.of(256 * MB, 0.25, 128 * MB).ceiling() + 128 * MB < 256 * MB);
     }
 
     /** A follower that caught up had 45 MB in use beside its entries. */
     @Test
-    void the_last_resort_leaves_a_small_heap_free_bytes_to_replicate() {
+    void the_ceiling_leaves_a_small_heap_free_bytes_to_replicate() {
         for (long heapMb : new long[] {128, 192, 256, 512}) {
             Limits limits = limits(heapMb, "false");
-            long maxState = limits.lastResort() + limits.budget() / 4;
+            long maxState = limits.ceiling() + limits.budget() / 4;
             assertTrue(maxState + 45 * MB < 0.92 * heapMb * MB, heapMb + " MB: " + limits);
         }
     }
@@ -64,9 +64,9 @@ class LimitsTest {
     private static long unpackedBytesAtStartup(long heapMb) {
         Settings settings = Simulation.settings(Map.of("log.cleaner.enable", "true"));
         long workingBytes = Jvm.real().workingBytes();
-        Policy policy = Simulation.policy(settings, heapMb * MB, workingBytes)
-                .duringStartup(settings, heapMb * MB, workingBytes);
-        UsageSnapshot empty = new UsageSnapshot(Amounts.NONE, Amounts.NONE, 0, 0, 1, false, false);
+        Policy policy = Simulation.policy(settings, heapMb * MB, workingBytes).duringStartup(heapMb * MB, workingBytes);
+        UsageSnapshot empty =
+                new UsageSnapshot(Amounts.NONE, Amounts.NONE, 0, StoreState.WITHIN_STOCK_LIMIT, 0, 1, false);
         return Plan.of(policy, empty).unpackedLimit().bytes();
     }
 
@@ -77,7 +77,7 @@ class LimitsTest {
             long heap = random.nextLong(32 * MB, 1L << 40);
             Limits usual = Limits.of(heap, random.nextDouble(0.001, 0.9), random.nextLong(heap));
             assertTrue(
-                    usual.budget() <= usual.refusalThreshold() && usual.refusalThreshold() < usual.lastResort(),
+                    usual.budget() <= usual.refusalThreshold() && usual.refusalThreshold() < usual.ceiling(),
                     usual.toString());
         }
     }

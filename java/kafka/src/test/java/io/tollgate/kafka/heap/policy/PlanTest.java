@@ -1,149 +1,200 @@
 package io.tollgate.kafka.heap.policy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.policy.Kind.Remedy;
-import io.tollgate.kafka.heap.policy.Plan.EvictionTier;
 import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
 import io.tollgate.kafka.heap.sim.Simulation;
+import java.util.List;
 import java.util.Map;
-import java.util.Random;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** What docs/design.md says of the policy holds for drawn heaps, shares and usage snapshots. */
+/** The three rules of the policy, by example. Sizes are in budgets: refusals begin at two. */
 class PlanTest {
-    private static final int SEEDS = 3_000;
+    private static final long BUDGET_BYTES = 1L << 30;
+    private static final double SLACK = 1.0 / 16;
+    /** Enough to pass a threshold. */
+    private static final double A_LITTLE = 1.0 / 1_024;
 
-    /** Two plans for the same state. Only the first knows of a full heap and of a failover. */
-    private record Drawn(Plan plan, Plan exact, Random random) {
-        static Drawn of(Random random) {
-            String share = Double.toString(random.nextBoolean() ? 0.25 : random.nextDouble(0.01, 0.8));
-            long heapBytes = (128L << 20) << random.nextInt(9);
-            Policy policy = Simulation.policy(
-                    Simulation.settings(Map.of("producer.id.quota.heap.share", share)),
-                    heapBytes,
-                    random.nextInt(200 << 20));
-            long budget = policy.limits().budget();
-            Amounts current = Amounts.from(kind -> anyPartOf(3 * budget, random));
-            int failover = 1 + random.nextInt(4);
-            Amounts afterFailover =
-                    Amounts.from(kind -> current.of(kind) * (kind.remedy == Remedy.NONE ? failover : 1));
-            long unpacks = anyPartOf(2 * budget / Limits.ENTRY_BYTES, random);
-            long admitted = anyPartOf(budget, random);
-            int replicas = 1 + random.nextInt(5);
-            boolean isHeavy = random.nextBoolean();
-            return new Drawn(
-                    Plan.of(
-                            policy,
-                            new UsageSnapshot(
-                                    current,
-                                    afterFailover,
-                                    unpacks,
-                                    admitted,
-                                    replicas,
-                                    random.nextBoolean(),
-                                    isHeavy)),
-                    Plan.of(policy, new UsageSnapshot(current, current, unpacks, admitted, replicas, false, isHeavy)),
-                    random);
-        }
+    private String share = "0.25";
+    private StoreState store = StoreState.WRITABLE;
+    private double unpacked;
+    /** The packed entries in the heap. */
+    private double packed;
 
-        Limits limits() {
-            return plan.policy().limits();
-        }
+    private double index;
+    private double ids;
+    /** The transactional IDs that a failover would add. */
+    private double failoverIds;
 
-        long transactionBytes() {
-            return plan.usage().current().of(Kind.TRANSACTIONS)
-                    + plan.usage().current().of(Kind.TRANSACTIONAL_IDS);
-        }
+    private double sensors;
+    /** The entries that Kafka has recently unpacked. */
+    private double workingSet;
+
+    private boolean isHeapNearlyFull;
+
+    private Plan plan() {
+        Policy policy = Simulation.policy(
+                Simulation.settings(Map.of("producer.id.quota.heap.share", share)), 4 * BUDGET_BYTES, 0);
+        Amounts current = Amounts.NONE
+                .plus(Kind.UNPACKED, bytes(unpacked))
+                .plus(Kind.PACKED, bytes(packed + index))
+                .plus(Kind.TRANSACTIONAL_IDS, bytes(ids))
+                .plus(Kind.SENSORS, bytes(sensors));
+        Amounts afterFailover = current.plus(Kind.TRANSACTIONAL_IDS, bytes(failoverIds));
+        long unpacks = bytes(workingSet) / Limits.ENTRY_BYTES;
+        return Plan.of(
+                policy, new UsageSnapshot(current, afterFailover, bytes(index), store, unpacks, 1, isHeapNearlyFull));
     }
 
-    /** Small parts are as likely as large ones. */
-    private static long anyPartOf(long bytes, Random random) {
-        return random.nextLong(bytes) >> (random.nextBoolean() ? 0 : random.nextInt(12));
+    private static long bytes(double budgets) {
+        return (long) (budgets * BUDGET_BYTES);
     }
 
-    private static void forEachSeed(Consumer<Drawn> check) {
-        for (long seed = 1; seed <= SEEDS; seed++) {
-            try {
-                check.accept(Drawn.of(Simulation.randomOf(seed)));
-            } catch (AssertionError e) {
-                throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
-            }
-        }
+    private static void assertLimit(double budgets, SizeLimit limit) {
+        assertEquals(budgets, (double) limit.bytes() / BUDGET_BYTES, A_LITTLE / 2);
+    }
+
+    private void assertRefused(Kind... kinds) {
+        assertEquals(List.of(kinds), plan().rateLimitedKinds());
+    }
+
+    // 1. Over the budget, entries are packed.
+
+    @Test
+    void entries_are_packed_over_the_budget() {
+        unpacked = 1;
+        assertFalse(plan().hasWork());
+        unpacked += A_LITTLE;
+        assertTrue(plan().hasWork());
     }
 
     @Test
-    void no_estimate_moves_an_eviction_tier() {
-        forEachSeed(drawn -> assertEquals(drawn.exact.evictionTiers(), drawn.plan.evictionTiers()));
-    }
-
-    /** The next usage snapshot would carry that to the eviction tiers. */
-    @Test
-    void no_estimate_makes_a_transactional_producer_heavy() {
-        forEachSeed(drawn -> {
-            Amounts asked = Amounts.NONE.plus(
-                    Kind.TRANSACTIONS, 1 + anyPartOf(drawn.exact.pools().poolBytes(), drawn.random));
-            assertEquals(isHeavy(asked, drawn.exact), isHeavy(asked, drawn.plan));
-        });
-    }
-
-    private static boolean isHeavy(Amounts asked, Plan plan) {
-        Ledger ledger = new Ledger();
-        ledger.waitMs(new Requester("job", null, 1, true), asked, plan, 0);
-        return ledger.takeHasHeavyTransactionalProducer();
+    void unpacked_entries_get_what_other_producer_state_leaves_of_the_budget() {
+        packed = 0.25;
+        ids = 0.25;
+        assertLimit(0.5, plan().unpackedLimit());
+        ids = 1;
+        assertLimit(SLACK, plan().unpackedLimit());
     }
 
     @Test
-    void estimates_only_bring_packing_and_refusals_forward() {
-        forEachSeed(drawn -> {
-            assertTrue(drawn.plan.unpackedLimit().bytes()
-                    <= drawn.exact.unpackedLimit().bytes());
-            assertTrue(drawn.plan.rateLimitedKinds().containsAll(drawn.exact.rateLimitedKinds()));
-            assertTrue(drawn.plan.pools().poolBytes() <= drawn.exact.pools().poolBytes());
-        });
+    void busy_producers_stay_unpacked_up_to_the_refusal_threshold() {
+        workingSet = 0.5;
+        assertLimit(1.5, plan().unpackedLimit());
+        workingSet = 5;
+        assertLimit(2, plan().unpackedLimit());
+        sensors = 0.5;
+        assertLimit(1.5, plan().unpackedLimit());
+    }
+
+    // 2. When packed entries fill their part of the budget, they move to disk.
+
+    @Test
+    void packed_entries_move_when_they_exceed_half_of_the_budget() {
+        index = 0.25;
+        packed = 0.5;
+        assertFalse(plan().hasWork());
+        packed += A_LITTLE;
+        assertTrue(plan().hasWork());
     }
 
     @Test
-    void no_eviction_tier_begins_before_a_milder_one_or_below_an_eighth_of_the_budget() {
-        forEachSeed(drawn -> {
-            long min = drawn.limits().budget() / 8;
-            for (EvictionTier tier : drawn.plan.evictionTiers()) {
-                SizeLimit limit = tier.limit();
-                assertTrue(limit.bytes() >= min, tier.toString());
-                assertTrue(limit.target() < limit.bytes() && limit.bytes() < limit.assistAbove(), tier.toString());
-                min = limit.bytes();
-            }
-        });
+    void packed_entries_make_room_for_pinned_state() {
+        ids = 1;
+        assertLimit(0.5, plan().packedLimit());
+        index = 0.25;
+        sensors = 0.25;
+        assertLimit(0.25, plan().packedLimit());
+        failoverIds = 1;
+        assertLimit(SLACK, plan().packedLimit());
+    }
+
+    // 3. Clients are refused only if pinned state reaches the threshold, or the store is blocked.
+
+    @Test
+    void entries_that_can_move_get_nobody_refused() {
+        unpacked = 10;
+        packed = 10;
+        ids = 2 - A_LITTLE;
+        assertRefused();
     }
 
     @Test
-    void active_entries_are_evicted_only_if_all_state_exceeds_the_last_resort() {
-        forEachSeed(drawn -> assertTrue(drawn.plan.lastResortLimit().bytes() + drawn.transactionBytes()
-                >= drawn.limits().lastResort()));
+    void transaction_state_sensors_and_the_index_share_one_threshold() {
+        ids = 1;
+        index = 0.5;
+        sensors = 0.5 - A_LITTLE;
+        assertRefused();
+        sensors = 0.5;
+        assertRefused(Kind.PACKED, Kind.TRANSACTIONAL_IDS, Kind.SENSORS);
     }
 
     @Test
-    void idle_entries_are_evicted_below_one_budget_only_if_refusals_are_near() {
-        forEachSeed(drawn -> {
-            long budget = drawn.limits().budget();
-            long first = drawn.plan.idleLimit().bytes();
-            assertTrue(first == budget
-                    || first + drawn.transactionBytes() >= drawn.limits().refusalThreshold() - budget / 16);
-        });
+    void a_kind_that_takes_less_than_the_slack_is_not_refused() {
+        ids = 2;
+        index = SLACK - A_LITTLE;
+        sensors = SLACK - A_LITTLE;
+        assertRefused(Kind.TRANSACTIONAL_IDS);
     }
 
     @Test
-    void a_small_kind_is_never_limited_and_the_pools_of_all_replicas_fit_into_the_headroom() {
-        forEachSeed(drawn -> {
-            UsageSnapshot snapshot = drawn.plan.usage();
-            Limits limits = drawn.limits();
-            drawn.plan
-                    .rateLimitedKinds()
-                    .forEach(kind -> assertTrue(snapshot.afterFailover().of(kind) >= limits.budget() / 16));
-            assertTrue(5 * drawn.plan.pools().poolBytes() * snapshot.maxReplicas()
-                    <= limits.lastResort() - limits.refusalThreshold());
-        });
+    void only_transaction_state_is_refused_to_make_room_for_a_failover() {
+        ids = 0.75;
+        failoverIds = 0.75;
+        index = 0.25;
+        sensors = 0.25;
+        assertRefused(Kind.TRANSACTIONAL_IDS);
+    }
+
+    @Test
+    void within_the_stock_limit_packed_entries_are_pinned() {
+        store = StoreState.WITHIN_STOCK_LIMIT;
+        packed = 1;
+        ids = 1 - A_LITTLE;
+        assertRefused();
+        ids = 1;
+        assertRefused(Kind.PACKED, Kind.TRANSACTIONAL_IDS);
+    }
+
+    @Test
+    void a_blocked_store_gets_entries_refused_as_soon_as_they_exceed_their_part() {
+        store = StoreState.BLOCKED;
+        ids = 0.5;
+        packed = 0.5;
+        assertRefused();
+        packed += A_LITTLE;
+        assertRefused(Kind.PACKED);
+    }
+
+    @Test
+    void a_full_heap_lowers_the_threshold_to_the_budget() {
+        isHeapNearlyFull = true;
+        ids = 1 - A_LITTLE;
+        assertRefused();
+        ids = 1;
+        assertRefused(Kind.TRANSACTIONAL_IDS);
+    }
+
+    // Above the ceiling, a log directory fails if its entries cannot move.
+
+    @ParameterizedTest
+    @ValueSource(strings = {"0.25", "0.01"})
+    void a_small_share_does_not_lower_the_ceiling(String anyShare) {
+        share = anyShare;
+        packed = 2.5 + SLACK;
+        assertFalse(plan().isAboveCeiling());
+        packed += A_LITTLE;
+        assertTrue(plan().isAboveCeiling());
+    }
+
+    @Test
+    void transaction_state_alone_fails_no_directory() {
+        ids = 3;
+        packed = 2 * SLACK;
+        assertFalse(plan().isAboveCeiling());
     }
 }

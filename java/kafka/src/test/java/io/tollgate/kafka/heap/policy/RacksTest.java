@@ -48,7 +48,7 @@ class RacksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"aaa", "abc", "abb", "abbb", "aabbc", "abccc", "aabbcc"})
-    void the_largest_failover_ends_between_the_refusal_threshold_and_the_last_resort(String racks) {
+    void the_largest_failover_ends_between_the_refusal_threshold_and_the_ceiling(String racks) {
         List<List<Integer>> assignments = place(racks);
         double[] afterFailover = new double[racks.length()];
         for (int id = 0; id < racks.length(); id++) {
