@@ -1,5 +1,8 @@
 package io.tollgate.kafka.heap;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
+
+import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.snapshot.Mover;
@@ -14,6 +17,8 @@ import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.heap.steps.Packer;
 import io.tollgate.kafka.heap.steps.Sensors;
 import io.tollgate.kafka.heap.steps.StepReporter;
+import java.lang.reflect.Field;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** Gives the tests of other packages the package-private parts of a {@link HeapBudget}. */
 public record BudgetProbe(HeapBudget budget) {
@@ -105,6 +110,16 @@ public record BudgetProbe(HeapBudget budget) {
 
     public long storedEntries() {
         return budget.usage.storedEntries();
+    }
+
+    /** Lets the budget count an index of this size, without the store that it would belong to. */
+    public void pretendIndex(long bytes) {
+        AtomicLong index = assertDoesNotThrow(() -> {
+            Field field = Usage.class.getDeclaredField("indexBytes");
+            field.setAccessible(true);
+            return (AtomicLong) field.get(budget.usage);
+        });
+        budget.usage.add(Kind.PACKED, bytes - index.getAndSet(bytes));
     }
 
     public long faults() {

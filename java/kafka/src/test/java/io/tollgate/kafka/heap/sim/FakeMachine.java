@@ -33,6 +33,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     public volatile long nowMs;
     public volatile long wallAheadMs = 1_800_000_000_000L;
+    /** The time that counts as recent. Set it before the broker starts. */
+    public long windowMs = WINDOW_MS;
     /** After each collection, and there is one each second. */
     public long liveBytes;
     /** Null, or what the collector says however the heap changes. */
@@ -133,6 +135,11 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     @Override
     public long workingBytes() {
         return 0;
+    }
+
+    @Override
+    public long windowMs() {
+        return windowMs;
     }
 
     @Override

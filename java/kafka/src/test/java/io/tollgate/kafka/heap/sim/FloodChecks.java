@@ -1,80 +1,52 @@
 package io.tollgate.kafka.heap.sim;
 
-import static io.tollgate.kafka.heap.sim.FloodedBroker.FOLLOWED;
+import static io.tollgate.kafka.heap.sim.FloodedBroker.CEILING;
 import static io.tollgate.kafka.heap.sim.FloodedBroker.HEADROOM;
-import static io.tollgate.kafka.heap.sim.FloodedBroker.LAST_RESORT;
-import static io.tollgate.kafka.heap.sim.FloodedBroker.POOLS;
 import static io.tollgate.kafka.heap.sim.FloodedBroker.REFUSAL_THRESHOLD;
-import static io.tollgate.kafka.heap.sim.FloodedBroker.STEPS_IN_WINDOW;
+import static io.tollgate.kafka.heap.sim.FloodedBroker.SLACK;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.BudgetProbe;
 import io.tollgate.kafka.heap.sim.FakeRequests.Sender;
 import io.tollgate.kafka.pack.PackedEntry;
-import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Queue;
-import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Checks the promises of docs/heap.md during one {@link FloodRun}: the state is bounded, each
- * refusal and eviction has a cause, and metrics and log messages tell the truth. It measures the
+ * Checks the promises of docs/heap.md during one {@link FloodRun}: no entry is lost, the state is
+ * bounded, each refusal has a cause, and metrics and log messages tell the truth. It measures the
  * fake logs, and asks {@link FloodExcuses} before it fails. Sizes without a unit are in budgets.
  */
 final class FloodChecks {
-    /** Unpacked entries, and what arrives until the background thread or a writer acts. */
-    private static final double BEYOND_LAST_RESORT = Bound.BUDGETS - LAST_RESORT;
-
-    private static final double SENSORS = 0.5;
-    private static final double MIN_SENSORS = 0.125;
-    private static final double MIN_PACKED = 0.125;
-    /** Beside transaction state, eviction begins this far below the refusal threshold. */
-    private static final double BEFORE_REFUSALS = 1.0 / 16;
-    /** A topic with no more than this loses nothing by timestamps while fuller ones have more. */
-    private static final double SMALL_TOPIC = 1.0 / 16;
-    /** An eviction stops this far below its limit. */
-    private static final double EVICTION_SLACK = 1.0 / 16;
+    /** The most packed entries that stay in the heap while they can move. */
+    private static final double PACKED = 0.5;
     /** The plan follows each kind of state in steps of a 64th. */
-    private static final double STALE = 3.0 / 64;
-
-    /** The log must have this entry until it is idle. */
-    private record Write(FakeLog log, long producerId, long timeMs, long idleMs) {}
+    private static final double STALE = 4.0 / 64;
+    /** One in this number of producers is looked up at the end. */
+    private static final int LOOKUP_INTERVAL = 61;
 
     private final FloodedBroker flooded;
     private final Scenario scenario;
     private final SimulatedBroker broker;
     private final FloodExcuses excuses;
 
-    /** The records that each log has copied since the latest startup. */
-    private final Map<FakeLog, List<PackedEntry>> copied = new HashMap<>();
-
-    private final Queue<Write> active = new ArrayDeque<>();
-
-    /** When each topic last lost entries while it had more than an equal share of the limit. */
-    private final Map<String, Long> evictedAsFullTopicMs = new HashMap<>();
-    /** When entries were last evicted while the state exceeded the last resort. */
-    private long evictedBeyondLastResortMs = Long.MIN_VALUE;
-
     /** The latest step in which a refusal had a cause. */
     private long refusalCauseStep = Long.MIN_VALUE;
+    /** The latest step in which the state was within the stock limit. */
+    private long withinStockStep;
 
     /** The maximum of the transaction state in each step so far, in bytes. */
     private final NavigableMap<Long, Long> transactionBytesByStep = new TreeMap<>();
 
-    private long forgottenBeforeStep;
-    private long forgottenActive;
-    private double peakBudgets;
+    private long storedBeforeStep;
 
     // Since the latest startup:
     private int linesBefore;
-    private long forgottenBefore;
     private long observedRefusals;
 
     FloodChecks(FloodedBroker flooded, FloodExcuses excuses) {
@@ -82,43 +54,27 @@ final class FloodChecks {
         this.excuses = excuses;
         scenario = flooded.scenario;
         broker = flooded.broker;
-        broker.beforeWrite =
-                (log, id) -> active.add(new Write(log, id, flooded.nowMs(), flooded.nowMs() + flooded.minIdleMs));
         broker.afterRefusal = this::checkThatRefusalHasCause;
-        flooded.quiet.get(0).afterRemoval = id -> checkThatHistoryWentFirst();
-    }
-
-    double peakBudgets() {
-        return peakBudgets;
-    }
-
-    long forgottenActive() {
-        return forgottenActive;
     }
 
     /** Checks the counters before a restart resets them. */
     void beforeRestart() {
         checkCountersAndLogMessages();
         linesBefore = flooded.lines.soFar().size();
-        forgottenBefore = broker.forgotten();
         observedRefusals = 0;
-        copied.clear();
     }
 
-    /** Runs a step in another mode than enforce, which must neither refuse nor evict. */
+    /** Runs a step in another mode than enforce, which must not refuse. */
     void checkStepInPause(Runnable step) {
         long refused = broker.refused();
-        long forgotten = broker.forgotten();
         long counted = broker.jmx("HeapRefusals");
         step.run();
         assertEquals(refused, broker.refused(), "refusals in a pause");
-        assertEquals(forgotten, broker.forgotten(), "forgotten in a pause");
         observedRefusals += broker.jmx("HeapRefusals") - counted;
     }
 
     /** Lets the log copy these records, and checks the bound on the state meanwhile. */
     void catchUp(FakeLog log, List<PackedEntry> records) {
-        copied.put(log, records);
         broker.afterArrivals = this::checkThatTheCopyIsBounded;
         broker.catchUp(log, records);
         broker.afterArrivals = () -> {};
@@ -126,123 +82,108 @@ final class FloodChecks {
 
     /** The end of the step would be too late: the next tick hides the peak. */
     private void checkThatTheCopyIsBounded() {
-        double state = broker.stateBytes() / flooded.budgetBytes;
-        double max = Math.max(LAST_RESORT, broker.transactionBytes() / flooded.budgetBytes + MIN_PACKED)
-                + BEYOND_LAST_RESORT;
+        double state = flooded.state();
+        double max = Math.max(Bound.BUDGETS, flooded.pinned() + 4 * SLACK);
         assertTrue(state <= max, "a copy has brought the state to " + state + " budgets");
-    }
-
-    /** The quiet topic has lost an entry, so only small topics may have history left. */
-    private void checkThatHistoryWentFirst() {
-        long idleBeforeMs = broker.machine.wallMs() - flooded.minIdleMs;
-        copied.forEach((log, records) -> {
-            Set<PackedEntry> ofLeader = new HashSet<>(records);
-            long history = log.packedEntries()
-                    .filter(entry -> ofLeader.contains(entry) && entry.lastTimeMs() < idleBeforeMs)
-                    .count();
-            long ofTopic = broker.logs.stream()
-                    .filter(other -> other.topic().equals(log.topic()))
-                    .mapToLong(FakeLog::packedBytes)
-                    .sum();
-            assertTrue(
-                    history <= flooded.quiet.get(0).added || ofTopic <= SMALL_TOPIC * flooded.budgetBytes,
-                    "a quiet topic loses entries beside " + history + " entries of history");
-        });
     }
 
     /** Records the transaction state of this step, and whether a refusal would have a cause. */
     void noteCauseOfRefusals() {
-        transactionBytesByStep.merge(flooded.step, broker.transactionBytes(), Math::max);
+        long transactionBytes = broker.transactionBytes();
+        transactionBytesByStep.merge(flooded.step, transactionBytes, Math::max);
+        if (flooded.beyondStockLimit(transactionBytes) <= STALE) {
+            withinStockStep = flooded.step;
+        }
+        double packed = flooded.packed();
+        double ofFailover = (broker.transactionBytesAfterFailover() - transactionBytes) / flooded.budgetBytes;
+        double pinned = flooded.pinned() + ofFailover + (isRecent(withinStockStep) ? packed : 0);
         double refusalThreshold = flooded.isHeapFull() ? 1 : REFUSAL_THRESHOLD;
-        if (broker.stateBytesAfterFailover() >= (refusalThreshold - STALE) * flooded.budgetBytes
-                || flooded.sensors() >= MIN_SENSORS) {
+        double part = Math.max(SLACK, Math.min(1, refusalThreshold - flooded.pinned() - ofFailover) / 2);
+        if (pinned >= refusalThreshold - STALE || flooded.mayBeBlocked() && packed > part - STALE) {
             refusalCauseStep = flooded.step;
         }
     }
 
-    /** Kafka may have ended some of the state since the background thread last counted it. */
+    /** Whether the background thread may have counted the state for the last time in this step. */
+    private boolean isRecent(long step) {
+        return step >= flooded.step - flooded.stepsInTick();
+    }
+
     private void checkThatRefusalHasCause() {
+        boolean isSpared = scenario.leaksOnlyEntries() && !flooded.mayBeBlocked() && !flooded.isHeapFull();
+        assertFalse(isSpared, "a leak of entries is refused while the disk works");
         noteCauseOfRefusals();
-        assertTrue(refusalCauseStep >= flooded.step - flooded.stepsInTick(), "a refusal below the refusal threshold");
+        assertTrue(isRecent(refusalCauseStep), "a refusal below the refusal threshold");
     }
 
-    /** Nothing is forgotten while the packed entries fit into one budget. */
-    void checkThatForgettingHasCause() {
-        long inStep = broker.forgotten() - forgottenBeforeStep;
-        forgottenBeforeStep += inStep;
-        double packed = (flooded.entries() + inStep) * scenario.entryBytes() / flooded.budgetBytes;
-        if (inStep > 0 && packed < 1 - STALE) {
-            double transactions = Collections.max(transactionBytesByStep
-                            .tailMap(flooded.step - flooded.stepsInTick())
-                            .values())
-                    / flooded.budgetBytes;
-            double limit = Math.max(MIN_PACKED, REFUSAL_THRESHOLD - BEFORE_REFUSALS - transactions);
-            excuses.use(
-                    FloodExcuse.TRANSACTIONS_DISPLACE_ENTRIES,
-                    packed >= limit - STALE,
-                    "entries were forgotten at " + packed + " budgets");
+    /** Entries move to disk only beyond the stock limit. */
+    void checkThatMovingHasCause() {
+        long stored = broker.stored();
+        if (stored > storedBeforeStep) {
+            long transactionBytes = Collections.max(transactionBytesByStep
+                    .tailMap(flooded.step - flooded.stepsInTick())
+                    .values());
+            assertTrue(flooded.beyondStockLimit(transactionBytes) > -STALE, "entries move within the stock limit");
         }
+        storedBeforeStep = stored;
     }
 
-    void watchEvictions(FakeLog log) {
-        log.afterStep = freedBytes -> noteEviction(log.topic(), freedBytes);
+    void checkThatNothingIsLost() {
+        assertEquals(0, broker.missing(), "lost entries");
     }
 
-    /** Whatever its excuse, the last resort may act only at its threshold, and on a full topic. */
-    private void noteEviction(String topic, long freedBytes) {
-        Map<String, Long> byTopic = new HashMap<>(Map.of(topic, freedBytes));
-        broker.logs.forEach(log -> byTopic.merge(log.topic(), log.packedBytes(), Long::sum));
-        byTopic.values().removeIf(bytes -> bytes == 0);
-        long packed = byTopic.values().stream().mapToLong(Long::longValue).sum();
-        // Only a tick notices that the coordinator has ended some state.
-        long transactions = transactionBytesByStep.tailMap(flooded.step - flooded.stepsInTick()).values().stream()
-                .reduce(broker.transactionBytes(), Math::max);
-        long limit = broker.probe().planner().policy().limits().lastResort() - transactions;
-        if (packed > limit) {
-            evictedBeyondLastResortMs = flooded.nowMs();
-            if (byTopic.getOrDefault(FOLLOWED, 0L) > (HEADROOM - POOLS) * flooded.budgetBytes) {
-                excuses.allowLastResort(FloodExcuse.UNGUARDED_LEADER, flooded.nowMs());
+    /** The log has the producers of its records, each once. A lookup finds the latest record. */
+    static void checkEachEntry(FakeLog log) {
+        Map<Long, PackedEntry> latest = new HashMap<>();
+        log.records.forEach(record -> latest.put(record.producerId(), record));
+        assertEquals(latest.size(), log.entries(), "entries of " + log.topic());
+        assertTrue(log.producerIds().equals(latest.keySet()), log.topic() + " has other producers than its records");
+        latest.forEach((id, record) -> {
+            if (id % LOOKUP_INTERVAL == 0) {
+                synchronized (log) {
+                    assertEquals(record, log.producers().get(id), "the entry of a retry");
+                }
             }
-        }
-        if (byTopic.get(topic) > (limit - EVICTION_SLACK * flooded.budgetBytes) / byTopic.size()) {
-            evictedAsFullTopicMs.put(topic, flooded.nowMs());
-        }
+        });
+    }
+
+    /** The directory fails loudly, and only if neither the disk nor the heap takes more entries. */
+    void checkTheFailure() {
+        excuses.useForBlockedStore("the log directory has failed");
+        assertTrue(flooded.diskWorksSinceMs >= flooded.nowMs(), "the log directory fails while the disk works");
+        // Only a tick notices that the coordinator has ended some state.
+        long endedBytes = transactionBytesByStep.tailMap(flooded.step - flooded.stepsInTick()).values().stream()
+                .reduce(0L, (most, bytes) -> Math.max(most, bytes - broker.transactionBytes()));
+        double stuckBytes = (flooded.pinned() + flooded.packed()) * flooded.budgetBytes + endedBytes;
+        assertTrue(
+                stuckBytes >= broker.probe().planner().policy().loadLimits().ceiling(),
+                "the log directory fails below the ceiling");
+        assertTrue(count("Tollgate fails the log directory") > 0, "a log message about the failure");
+        checkThatNothingIsLost();
     }
 
     /** An alert relies on HeapStep, also after a pause in which the step was only announced. */
     void checkThatTheStepWasTaken() {
-        long shown = broker.probe().steps().highest();
-        List<Long> done = List.of(
-                1L,
-                broker.forgotten() - forgottenBefore,
-                broker.refused(),
-                broker.probe().forgetter().early());
-        assertTrue(done.get((int) shown) > 0, "HeapStep is " + shown + ", which has not happened");
+        assertTrue(broker.probe().steps().highest() == 0 || broker.refused() > 0, "HeapStep without a refusal");
     }
 
     void checkBounds() {
-        double state = broker.stateBytes() / flooded.budgetBytes;
         double transactions = broker.transactionBytes() / flooded.budgetBytes;
-        double sensors = flooded.sensors();
-        peakBudgets =
-                Math.max(peakBudgets, excuses.inheritedBytes() > REFUSAL_THRESHOLD * flooded.budgetBytes ? 0 : state);
-        if (transactions > LAST_RESORT || state > Bound.BUDGETS) {
-            boolean isInherited = transactions <= excuses.headroomBegins() + HEADROOM
-                    && state <= transactions + MIN_PACKED + BEYOND_LAST_RESORT;
+        if (transactions > CEILING) {
             excuses.use(
-                    FloodExcuse.INHERITED_STATE_BEYOND_LAST_RESORT, isInherited, "the state has " + state + " budgets");
+                    FloodExcuse.INHERITED_STATE_BEYOND_CEILING,
+                    transactions <= excuses.headroomBegins() + HEADROOM,
+                    "the transaction state has " + transactions + " budgets");
         }
-        if (sensors > SENSORS + HEADROOM) {
-            boolean areInherited = flooded.nowMs() <= excuses.lostControlMs() + 2 * FakeSensors.WINDOW_MS;
-            excuses.use(FloodExcuse.INHERITED_SENSORS, areInherited, "the sensors have " + sensors + " budgets");
+        if (flooded.state() > Bound.BUDGETS) {
+            excuses.useForState(flooded.state());
         }
         checkThatFailoverFits();
     }
 
-    void checkThatTheTickHasEvicted() {
-        double packed = broker.logs.stream().mapToLong(FakeLog::packedBytes).sum() / flooded.budgetBytes;
-        double limit = Math.max(MIN_PACKED, LAST_RESORT - broker.transactionBytes() / flooded.budgetBytes);
-        assertTrue(packed <= limit, "a tick has left " + packed + " budgets packed, with a limit of " + limit);
+    void checkThatTheTickHasMoved() {
+        boolean canMove = !flooded.mayBeBlocked() && flooded.beyondStockLimit(broker.transactionBytes()) > STALE;
+        assertTrue(!canMove || flooded.packed() <= PACKED + STALE, "a tick has left too many packed entries");
     }
 
     /** A lone broker loads what each coordinator has admitted from its part of the headroom. */
@@ -254,41 +195,22 @@ final class FloodChecks {
                     FloodExcuse.VERY_UNEVEN_RACKS,
                     transactions <= excuses.headroomBegins() + headrooms,
                     "a failover would bring " + transactions + " budgets");
-        } else if (transactions > LAST_RESORT) {
-            excuses.needed.add(FloodExcuse.INHERITED_STATE_BEYOND_LAST_RESORT);
-        }
-    }
-
-    /** A leader forgets no active producer where refusing would have been enough. */
-    void checkOrderOfHarm(long nowMs) {
-        long nextStepMs = scenario.windowMs() / STEPS_IN_WINDOW + BudgetProbe.BUSY_TICK_MS;
-        while (!active.isEmpty() && active.peek().idleMs - nextStepMs <= nowMs) {
-            Write write = active.remove();
-            if (write.idleMs > flooded.nowMs() && !write.log.has(write.producerId)) {
-                forgottenActive++;
-                assertTrue(
-                        evictedBeyondLastResortMs >= write.timeMs,
-                        "an active entry was forgotten below the last resort");
-                assertTrue(
-                        evictedAsFullTopicMs.getOrDefault(write.log.topic(), Long.MIN_VALUE) >= write.timeMs,
-                        "a small topic has lost an active entry");
-                excuses.useForActiveEntry(write.timeMs);
-            }
+        } else if (transactions > CEILING) {
+            excuses.needed.add(FloodExcuse.INHERITED_STATE_BEYOND_CEILING);
         }
     }
 
     void checkCountersAndLogMessages() {
-        long forgotten = broker.forgotten() - forgottenBefore;
-        long early = broker.jmx("ForgottenEarly");
         assertEquals(broker.refused() + observedRefusals, broker.jmx("HeapRefusals"), "HeapRefusals");
         assertEquals(broker.refused(), broker.jmx("RefusedForHeap"), "RefusedForHeap");
-        assertEquals(forgotten, broker.jmx("Forgotten"), "Forgotten");
-        assertTrue(early > 0 || forgottenActive == 0 || linesBefore > 0, "ForgottenEarly");
-        assertTrue(early == 0 || excuses.hasAllowedLastResort(), "the last resort has no cause");
+        assertEquals(0, broker.jmx("Forgotten"), "Forgotten");
         assertEquals(broker.refused() > 0, count("Tollgate refuses new producers") > 0, "a log message about refusals");
-        assertEquals(early > 0, count("Tollgate forgets active") > 0, "a log message about the last resort");
-        assertEquals(forgotten > 0, count("Tollgate forgets") > 0, "a log message about forgetting");
-        assertTrue(forgotten > early || count("Tollgate forgets idle") == 0, "a log message about idle producers");
+        assertTrue(
+                broker.stored() == 0 || linesBefore > 0 || count("Tollgate moves producers to disk") > 0,
+                "a log message about the store");
+        boolean isBlocked = broker.jmx("StoreBlocked") == 1;
+        assertTrue(!isBlocked || flooded.mayBeBlocked(), "StoreBlocked while the disk works");
+        assertTrue(!isBlocked || count("Tollgate cannot move producers") > 0, "a log message about the disk");
         assertEquals(0, broker.jmx("Faults"), "Faults");
     }
 
@@ -296,19 +218,19 @@ final class FloodChecks {
      * When Kafka has let the floods' state expire, each step has ended, and the log has said so.
      */
     void checkThatAllEnds(List<Flooder> flooders) {
-        broker.beforeWrite = (log, id) -> {};
-        copied.clear();
         broker.machine.liveBytes = 0;
         long lifeMs = scenario.ms(scenario.transactionalIdWindows());
         broker.logs.forEach(log -> log.expirationMs = lifeMs);
         for (long leftMs = lifeMs + scenario.ms(scenario.transactionWindows() + 2);
                 leftMs > 0;
-                leftMs -= flooded.minIdleMs / 4) {
-            broker.advance(flooded.minIdleMs / 4);
+                leftMs -= scenario.windowMs() / 4) {
+            broker.advance(scenario.windowMs() / 4);
             broker.expire();
         }
-        assertEquals(0, broker.jmx("HeapStep"), "HeapStep");
-        for (String what : List.of("forgets idle producers", "refuses new producers", "forgets active producers")) {
+        for (String attribute : List.of("HeapStep", "StoredEntries", "StoreBytes", "StoreBlocked")) {
+            assertEquals(0, broker.jmx(attribute), attribute);
+        }
+        for (String what : List.of("moves producers to disk", "refuses new producers")) {
             assertEquals(count("Tollgate " + what), count("Tollgate no longer " + what), what);
         }
         for (Flooder flooder : flooders) {

@@ -5,18 +5,16 @@ package io.tollgate.kafka.heap.sim;
  * promise fails within such a limit. An excuse that becomes common may hide a fault.
  */
 enum FloodExcuse {
-    // Entries were forgotten below one budget:
-    TRANSACTIONS_DISPLACE_ENTRIES(11),
-
-    // An active entry was forgotten:
-    UNGUARDED_LEADER(6),
-    BEYOND_REFUSAL_THRESHOLD_AFTER_A_CHANGE(7),
-    INHERITED_STATE_IN_HEADROOM(0.3),
-
     // There was too much state:
-    INHERITED_STATE_BEYOND_LAST_RESORT(5),
-    INHERITED_SENSORS(0.5),
+    /** Another mode, a restart or a larger share has let it in. */
+    INHERITED_STATE_BEYOND_CEILING(5),
+    /** Only transaction state is refused to make room for a failover. */
+    FAILOVER_BESIDE_OTHER_PINNED_STATE(0.5),
     VERY_UNEVEN_RACKS(0.5),
+
+    // There was too much state, or the log directory failed:
+    /** The disk took no entries, and they came from a load, another leader or another mode. */
+    BLOCKED_STORE_WITHOUT_REFUSALS(5),
 
     // A light client was refused:
     MANY_ADDRESSES(2.5),

@@ -1,13 +1,11 @@
 package io.tollgate.kafka.heap.sim;
 
-import static io.tollgate.kafka.heap.sim.FloodedBroker.LAST_RESORT;
-import static io.tollgate.kafka.heap.sim.FloodedBroker.POOLS;
+import static io.tollgate.kafka.heap.sim.FloodedBroker.HEADROOM;
 import static io.tollgate.kafka.heap.sim.FloodedBroker.REFUSAL_THRESHOLD;
+import static io.tollgate.kafka.heap.sim.FloodedBroker.SLACK;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.EnumMap;
 import java.util.EnumSet;
-import java.util.Map;
 import java.util.Set;
 
 /**
@@ -18,19 +16,19 @@ final class FloodExcuses {
     final Set<FloodExcuse> needed = EnumSet.noneOf(FloodExcuse.class);
 
     private final FloodedBroker flooded;
-    private final Scenario scenario;
     private final SimulatedBroker broker;
-    /** For each excuse, the time up to which written entries may be evicted at the last resort. */
-    private final Map<FloodExcuse, Long> lastResortUntilMs = new EnumMap<>(FloodExcuse.class);
 
-    /** The time of the latest call of {@link #loseControl}. */
-    private long lostControlMs = Long.MIN_VALUE;
-    /** The maximum of the transaction state at any such call, in bytes. */
-    private long inheritedBytes;
+    /** The maximum of the transaction state at any call of {@link #loseControl}, in bytes. */
+    private long inheritedTransactionBytes;
+    /** The maximum of the state that could not leave the heap at any such call, in bytes. */
+    private double inheritedBytes;
+    /** The state that could not leave the heap just after the failover, in bytes. */
+    private double failoverBytes;
+    /** Whether the logs have got entries that this broker could not refuse. */
+    private boolean hasUnrefusedEntries;
 
     FloodExcuses(FloodedBroker flooded) {
         this.flooded = flooded;
-        scenario = flooded.scenario;
         broker = flooded.broker;
     }
 
@@ -40,60 +38,51 @@ final class FloodExcuses {
         needed.add(excuse);
     }
 
-    /** Fails the run unless an excuse covers the eviction of an active entry from this time. */
-    void useForActiveEntry(long writtenMs) {
-        needed.add(lastResortUntilMs.keySet().stream()
-                .filter(excuse -> writtenMs <= lastResortUntilMs.get(excuse))
-                .findFirst()
-                .orElseThrow(() -> new AssertionError("an active entry was forgotten")));
+    /** Fails the run unless an excuse covers this state, in budgets, which exceeds the bound. */
+    void useForState(double state) {
+        String failure = "the state has " + state + " budgets";
+        // Unpacked and packed entries each keep the slack, and writers assist at twice that.
+        double unexplained = state - HEADROOM - 4 * SLACK;
+        if (unexplained <= inheritedBytes / flooded.budgetBytes) {
+            needed.add(FloodExcuse.INHERITED_STATE_BEYOND_CEILING);
+        } else if (unexplained <= failoverBytes / flooded.budgetBytes) {
+            needed.add(FloodExcuse.FAILOVER_BESIDE_OTHER_PINNED_STATE);
+        } else {
+            // A small share does not lower the size at which the directory fails.
+            boolean fits = state * flooded.budgetBytes <= Bound.BUDGETS * flooded.scenario.heapBytes() / 4;
+            assertTrue(fits, failure);
+            useForBlockedStore(failure);
+        }
     }
 
-    boolean hasAllowedLastResort() {
-        return !lastResortUntilMs.isEmpty();
+    void useForBlockedStore(String failure) {
+        use(FloodExcuse.BLOCKED_STORE_WITHOUT_REFUSALS, flooded.mayBeBlocked() && hasUnrefusedEntries, failure);
     }
 
-    long lostControlMs() {
-        return lostControlMs;
-    }
-
-    long inheritedBytes() {
-        return inheritedBytes;
+    /** Call it before the logs get entries from a load, another leader or another mode. */
+    void expectUnrefusedEntries() {
+        hasUnrefusedEntries = true;
     }
 
     /** The broker finds state that it has not admitted, or no longer knows for whom. */
     void loseControl() {
-        lostControlMs = flooded.nowMs();
-        inheritedBytes = Math.max(inheritedBytes, broker.transactionBytesAfterFailover());
-        allowLastResortAboveRefusalThreshold();
+        expectUnrefusedEntries();
+        inheritedTransactionBytes = Math.max(inheritedTransactionBytes, broker.transactionBytesAfterFailover());
         broker.advance(0);
+        inheritedBytes = Math.max(inheritedBytes, stuckBytes());
     }
 
-    /** If the state exceeds the refusal threshold, allows the last resort until it is idle. */
-    void allowLastResortAboveRefusalThreshold() {
-        allowLastResortAboveRefusalThreshold(0);
+    void noteFailover() {
+        failoverBytes = stuckBytes();
     }
 
-    void allowLastResortAboveRefusalThreshold(long furtherEntries) {
-        if ((flooded.entries() + furtherEntries) * scenario.entryBytes() + broker.transactionBytes()
-                > REFUSAL_THRESHOLD * flooded.budgetBytes) {
-            allowLastResort(
-                    FloodExcuse.BEYOND_REFUSAL_THRESHOLD_AFTER_A_CHANGE, flooded.nowMs() + flooded.minIdleMs * 5 / 4);
-        }
+    private double stuckBytes() {
+        boolean canMove = !flooded.mayBeBlocked() && flooded.beyondStockLimit(broker.transactionBytes()) > 0;
+        return (flooded.pinned() + (canMove ? 0 : flooded.packed())) * flooded.budgetBytes;
     }
 
-    /** Transaction state that this broker has not admitted takes headroom until Kafka ends it. */
-    void allowLastResortInInheritedHeadroom() {
-        if (Math.min(inheritedBytes, broker.transactionBytes()) > (LAST_RESORT - POOLS) * flooded.budgetBytes) {
-            allowLastResort(FloodExcuse.INHERITED_STATE_IN_HEADROOM, flooded.nowMs());
-        }
-    }
-
-    void allowLastResort(FloodExcuse excuse, long untilMs) {
-        lastResortUntilMs.merge(excuse, untilMs, Math::max);
-    }
-
-    /** Returns where the headroom begins, in budgets. Inherited state can move that up. */
+    /** Returns where the headroom begins, in budgets. Inherited transaction state can move that up. */
     double headroomBegins() {
-        return Math.max(REFUSAL_THRESHOLD, inheritedBytes / flooded.budgetBytes);
+        return Math.max(REFUSAL_THRESHOLD, inheritedTransactionBytes / flooded.budgetBytes);
     }
 }

@@ -2,10 +2,12 @@ package io.tollgate.kafka.heap.sim;
 
 import static io.tollgate.kafka.heap.sim.FloodedBroker.FOLLOWED;
 import static io.tollgate.kafka.heap.sim.FloodedBroker.STEPS_IN_WINDOW;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.sim.Scenario.Change;
 import io.tollgate.kafka.heap.sim.Scenario.Flood;
 import io.tollgate.kafka.heap.sim.Scenario.Habit;
+import io.tollgate.kafka.pack.StoreException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -18,14 +20,8 @@ import java.util.stream.Stream;
  * checks the promises of docs/heap.md.
  */
 final class FloodRun implements AutoCloseable {
-    /** @param producers a hash of the producer IDs that the logs held after the floods */
-    record Outcome(
-            double peakBudgets,
-            long refused,
-            long forgotten,
-            long forgottenActive,
-            int producers,
-            Set<FloodExcuse> excuses) {}
+    /** @param fingerprint a hash of the logs' sizes after the floods */
+    record Outcome(long refused, long stored, int fingerprint, Set<FloodExcuse> excuses) {}
 
     final Scenario scenario;
 
@@ -48,10 +44,6 @@ final class FloodRun implements AutoCloseable {
         events = new FloodEvents(flooded, random, excuses, checks);
         lightClients = new LightClients(flooded, flooders, excuses);
         addFloods();
-        broker.logs.forEach(checks::watchEvictions);
-        if (scenario.has(Change.REPLACEMENT)) {
-            broker.logs.forEach(log -> log.records = new ArrayList<>());
-        }
     }
 
     private void addFloods() {
@@ -60,13 +52,13 @@ final class FloodRun implements AutoCloseable {
             topics.add(Stream.generate(() -> broker.addPartition(topic.name(), topic.replicas()))
                     .limit(topic.partitions())
                     .toList());
-            topics.get(topics.size() - 1).forEach(logs -> logs.forEach(log -> log.isCompacted = topic.isCompacted()));
         }
         for (Flood flood : scenario.floods()) {
             List<List<FakeLog>> partitions = topics.get(flood.topic()).subList(0, flood.width());
             if (flood.habit() == Habit.WRITES_TO_UNGUARDED_LEADER) {
                 partitions = List.of(broker.addPartition(FOLLOWED, 1));
                 partitions.get(0).get(0).replicas = 0;
+                excuses.expectUnrefusedEntries();
             }
             if (flood.habit() == Habit.NUMBERS_ITS_CLIENT_ID) {
                 broker.machine.sensors.bytesEach = (int) (flooded.budgetBytes / 1_000);
@@ -79,45 +71,47 @@ final class FloodRun implements AutoCloseable {
     Outcome run() {
         broker.advance(0);
         lightClients.start();
-        for (; flooded.step < Scenario.WINDOWS * STEPS_IN_WINDOW || events.isPaused(); flooded.step++) {
-            events.beginStep();
-            if (events.isPaused()) {
-                checks.checkStepInPause(() -> {
-                    sendRequests();
-                    broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
-                });
-            } else {
-                sendRequests();
-                checks.checkBounds();
-                checks.checkThatTheStepWasTaken();
-                excuses.allowLastResortInInheritedHeadroom();
-                broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
-                checks.checkThatTheTickHasEvicted();
+        try {
+            for (; !isOver(); flooded.step++) {
+                runStep();
             }
-            checks.checkThatForgettingHasCause();
-            checks.checkOrderOfHarm(flooded.nowMs());
+        } catch (UncheckedIOException | StoreException e) {
+            assertTrue(flooded.hasFailed(), e.toString());
         }
-        checks.checkOrderOfHarm(Long.MAX_VALUE);
-        letEntriesBecomeIdle();
-        checks.checkCountersAndLogMessages();
-        Outcome outcome = new Outcome(
-                checks.peakBudgets(),
-                broker.refused(),
-                broker.forgotten(),
-                checks.forgottenActive(),
-                broker.logs.stream().map(FakeLog::fingerprint).toList().hashCode(),
-                excuses.needed);
-        checks.checkThatAllEnds(flooders);
+        int fingerprint =
+                broker.logs.stream().map(FakeLog::fingerprint).toList().hashCode();
+        Outcome outcome = new Outcome(broker.refused(), broker.stored(), fingerprint, excuses.needed);
+        if (flooded.hasFailed()) {
+            checks.checkTheFailure();
+        } else {
+            broker.logs.forEach(FloodChecks::checkEachEntry);
+            checks.checkCountersAndLogMessages();
+            events.repairDisk();
+            checks.checkThatAllEnds(flooders);
+        }
         return outcome;
     }
 
-    /** Most floods keep over a budget active. Only their end shows where forgetting stops. */
-    private void letEntriesBecomeIdle() {
-        for (long endMs = flooded.nowMs() + flooded.minIdleMs; flooded.nowMs() < endMs; flooded.step++) {
-            checks.noteCauseOfRefusals();
-            broker.advance(flooded.minIdleMs / 16);
-            checks.checkThatForgettingHasCause();
+    private boolean isOver() {
+        return flooded.hasFailed() || flooded.step >= Scenario.WINDOWS * STEPS_IN_WINDOW && !events.isPaused();
+    }
+
+    private void runStep() {
+        events.beginStep();
+        if (events.isPaused()) {
+            checks.checkStepInPause(() -> {
+                sendRequests();
+                broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
+            });
+        } else {
+            sendRequests();
+            checks.checkBounds();
+            checks.checkThatTheStepWasTaken();
+            broker.advance(scenario.windowMs() / STEPS_IN_WINDOW);
+            checks.checkThatTheTickHasMoved();
         }
+        checks.checkThatMovingHasCause();
+        checks.checkThatNothingIsLost();
     }
 
     private void sendRequests() {
@@ -130,11 +124,13 @@ final class FloodRun implements AutoCloseable {
 
     /** For the message of a failure. */
     String moment() {
-        return "in window %.2f, with %.2f budgets packed and %.2f of transaction state"
+        return "in window %.2f, with budgets of %.2f packed, %.2f index, %.2f transaction state and %.2f sensors"
                 .formatted(
                         (double) flooded.nowMs() / scenario.windowMs(),
-                        broker.probe().usage().packed() / flooded.budgetBytes,
-                        broker.transactionBytes() / flooded.budgetBytes);
+                        flooded.packed(),
+                        flooded.index(),
+                        broker.transactionBytes() / flooded.budgetBytes,
+                        flooded.sensors());
     }
 
     @Override

@@ -1,8 +1,9 @@
 package io.tollgate.kafka.heap.sim;
 
 import io.tollgate.kafka.broker.Coordinator;
+import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.heap.BudgetProbe;
-import io.tollgate.kafka.heap.sim.Scenario.Change;
+import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.log.Lines;
 import java.util.HashMap;
 import java.util.List;
@@ -18,10 +19,13 @@ final class FloodedBroker implements AutoCloseable {
 
     // The thresholds of docs/heap.md, in budgets:
     static final double REFUSAL_THRESHOLD = 2;
-    static final double LAST_RESORT = 2.5;
-    static final double HEADROOM = LAST_RESORT - REFUSAL_THRESHOLD;
-    /** The part of the headroom that clients get. */
-    static final double POOLS = HEADROOM * 9 / 10;
+    static final double CEILING = 2.5;
+    static final double HEADROOM = CEILING - REFUSAL_THRESHOLD;
+    /** The hysteresis of the limits on unpacked and packed entries, and the lowest such limit. */
+    static final double SLACK = 1.0 / 16;
+
+    /** For this time after a failed write, the store may count as blocked. */
+    private static final long BLOCKED_MS = 60_000;
 
     /** The topic whose leader lacks the agent, so that nobody refuses its flood. */
     static final String FOLLOWED = "followed";
@@ -33,23 +37,22 @@ final class FloodedBroker implements AutoCloseable {
     final List<FakeLog> quiet;
 
     long step;
-    long minIdleMs;
     double budgetBytes;
+    /** When the disk began to work again. It is in the future while the disk is full or fails. */
+    long diskWorksSinceMs = Long.MIN_VALUE / 2;
 
     private final Map<String, String> settings;
 
     FloodedBroker(Scenario scenario, Random random) {
         this.scenario = scenario;
         settings = new HashMap<>(scenario.settings());
-        minIdleMs = scenario.windowMs();
         budgetBytes = scenario.budgetBytes();
-        broker = new SimulatedBroker(
-                new FakeMachine(scenario.heapBytes(), random::nextLong), Simulation.settings(settings));
-        if (scenario.has(Change.RESTART)) {
-            broker.useDisk();
-        }
+        FakeMachine machine = new FakeMachine(scenario.heapBytes(), random::nextLong);
+        machine.windowMs = scenario.windowMs();
+        broker = new SimulatedBroker(machine, Simulation.settings(settings));
+        broker.keepsRecords = true;
         broker.lag = scenario.lag();
-        broker.fetchedDuringEviction = scenario.fetchedDuringEviction();
+        broker.fetchedDuringMove = scenario.fetchedDuringMove();
         quiet = broker.addPartition("quiet", 1);
         broker.addPartition(Coordinator.TOPIC, scenario.coordinators());
         if (scenario.onLoneBroker() > 0) {
@@ -84,8 +87,42 @@ final class FloodedBroker implements AutoCloseable {
         return (double) broker.machine.sensors.count() * broker.machine.sensors.bytesEach / budgetBytes;
     }
 
-    long entries() {
-        return broker.logs.stream().mapToLong(FakeLog::entries).sum();
+    /** Returns the size of the packed entries in the heap, in budgets. */
+    double packed() {
+        return broker.logs.stream().mapToLong(FakeLog::packedBytes).sum() / budgetBytes;
+    }
+
+    /** Returns the size of the store's index, in budgets. */
+    double index() {
+        return broker.logs.stream().mapToLong(log -> Size.of(log).indexBytes()).sum() / budgetBytes;
+    }
+
+    /** Returns the size of transaction state, sensors and index, in budgets. */
+    double pinned() {
+        return broker.transactionBytes() / budgetBytes + sensors() + index();
+    }
+
+    /** Returns the size of all producer state and the sensors, in budgets. */
+    double state() {
+        return broker.stateBytes() / budgetBytes + sensors();
+    }
+
+    /** Returns by how many budgets the entries and this transaction state exceed the stock limit. */
+    double beyondStockLimit(long transactionBytes) {
+        long entries = broker.logs.stream()
+                .mapToLong(log -> log.entries() - log.openTransactions())
+                .sum();
+        double limit = Math.min(scenario.heapBytes(), 4 * budgetBytes);
+        return (entries * ObjectSizes.HERE.smallEntry() + transactionBytes - limit) / budgetBytes;
+    }
+
+    boolean mayBeBlocked() {
+        return nowMs() - BLOCKED_MS - BudgetProbe.CALM_TICK_MS < diskWorksSinceMs;
+    }
+
+    /** Whether the agent has failed the log directory, also in a load. */
+    boolean hasFailed() {
+        return broker.logs.stream().anyMatch(log -> log.in(broker.budget).hasFailed());
     }
 
     @Override

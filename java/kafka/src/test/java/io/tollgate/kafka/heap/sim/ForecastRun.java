@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.Random;
 
 /**
- * One steady flood that a seed draws, over minutes or days. It either reaches a step or levels off
- * before it. The forecasts along the way are compared with what happens. {@link Weeks} has the
+ * One steady flood that a seed draws, over minutes or days. It either gets refused or levels off
+ * before that. A flood of entries goes to disk, and so raises no alarm. The forecasts along the way are compared with what happens. {@link Weeks} has the
  * loads with a rhythm, and those that peak near a step.
  */
 final class ForecastRun implements AutoCloseable {
@@ -33,15 +33,14 @@ final class ForecastRun implements AutoCloseable {
     private static final Sender LEAK = Sender.of("leak", 1).withClientId("orders-sink");
 
     enum Habit {
-        WRITES("forget idle producers", "reuse one"),
-        TAKES_TRANSACTIONAL_ID("refuse new producers", "Flink: docs/clients.md"),
-        LEAVES_OPEN("refuse new producers", "commit or abort");
+        WRITES(null),
+        TAKES_TRANSACTIONAL_ID("Flink: docs/clients.md"),
+        LEAVES_OPEN("commit or abort");
 
-        private final String harm;
+        /** What the warning advises, or null if no warning is due. */
         private final String cure;
 
-        Habit(String harm, String cure) {
-            this.harm = harm;
+        Habit(String cure) {
             this.cure = cure;
         }
     }
@@ -54,9 +53,9 @@ final class ForecastRun implements AutoCloseable {
     }
 
     /**
-     * @param weight see {@link FakeLog#weight}. With 2, a packed entry takes about 75 bytes. That
-     *     tests heap.md, which promises a timely alert for entries of up to 70 bytes
-     * @param fillMs in which the flood would reach the step's threshold if nothing expired
+     * @param weight see {@link FakeLog#weight}. With 2, a packed entry takes about 75 bytes
+     * @param fillMs in which the flood would reach the refusal threshold if
+     *     nothing moved to disk, and nothing expired
      * @param level Kafka's expiration, in that time. Below 1 the state levels off in time
      */
     record Drawn(
@@ -132,8 +131,9 @@ final class ForecastRun implements AutoCloseable {
                     1_000 * broker.probe().forecaster().nextStepInSeconds(),
                     broker.jmx("HeapLimitPercent")));
         }
-        assertEquals(drawn.level > 1, broker.jmx("HeapStep") > 0, "whether a step has begun");
-        if (drawn.level > 1) {
+        boolean harms = drawn.level > 1 && drawn.habit != Habit.WRITES;
+        assertEquals(harms, broker.jmx("HeapStep") > 0, "whether refusals have begun");
+        if (harms) {
             checkTimes(broker.machine.nowMs);
             checkLogMessages();
         } else {
@@ -149,7 +149,7 @@ final class ForecastRun implements AutoCloseable {
     private double producersToThreshold() {
         return switch (drawn.habit) {
             case WRITES ->
-                (double) BUDGET_BYTES / (drawn.weight == 1 ? FakeLog.PACKED_BYTES : LARGE_ENTRY_BYTES) / drawn.replicas;
+                2.0 * BUDGET_BYTES / (drawn.weight == 1 ? FakeLog.PACKED_BYTES : LARGE_ENTRY_BYTES) / drawn.replicas;
             case LEAVES_OPEN -> 2.0 * BUDGET_BYTES / ObjectSizes.HERE.openTransaction() / drawn.replicas;
             case TAKES_TRANSACTIONAL_ID ->
                 2.0
@@ -213,9 +213,7 @@ final class ForecastRun implements AutoCloseable {
 
     /** Each startup logs at most one warning for each horizon that the forecast has passed. */
     private void checkLogMessages() {
-        List<String> warnings = warnings().stream()
-                .filter(line -> line.contains(drawn.habit.harm))
-                .toList();
+        List<String> warnings = warnings();
         long horizons = readings.stream()
                 .filter(it -> it.inMs >= 0 && it.inMs < 72 * HOUR)
                 .map(it -> it.inMs < HOUR ? 3 : it.inMs < 24 * HOUR ? 2 : 1)
@@ -227,7 +225,7 @@ final class ForecastRun implements AutoCloseable {
                 warnings + " for " + horizons + " horizons");
         String last = warnings.get(warnings.size() - 1);
         String beginning = drawn.mode.equals("pack") ? "expects that mode enforce would " : "expects to ";
-        for (String part : List.of(beginning + drawn.habit.harm, "user leak", "orders-sink", drawn.habit.cure)) {
+        for (String part : List.of(beginning + "refuse new producers", "user leak", "orders-sink", drawn.habit.cure)) {
             assertTrue(last.contains(part), part + " is not in: " + last);
         }
     }

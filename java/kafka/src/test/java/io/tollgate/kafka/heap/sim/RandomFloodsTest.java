@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -20,8 +19,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 class RandomFloodsTest {
     /** Those that each flood has needed. */
     private static final List<Set<FloodExcuse>> EXCUSES = new ArrayList<>();
-    /** Whether each {@link RestartRun}'s twin did no harm. Otherwise that run checks nothing. */
-    private static final List<Boolean> HARMLESS_TWINS = new ArrayList<>();
 
     static LongStream seeds() {
         long first = Long.getLong("floods.seed", 1);
@@ -36,7 +33,7 @@ class RandomFloodsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("seeds")
-    void the_state_is_bounded_harm_comes_in_order_and_light_clients_pass(long seed) {
+    void no_entry_is_lost_the_state_is_bounded_and_light_clients_pass(long seed) {
         EXCUSES.add(run(seed).excuses());
     }
 
@@ -73,22 +70,15 @@ class RandomFloodsTest {
 
     @ParameterizedTest(name = "seed {0}")
     @MethodSource("everyFourthSeed")
-    void crashes_and_restarts_harm_nobody_whom_a_broker_that_never_stops_would_spare(long seed) {
+    void crashes_and_restarts_in_a_leak_lose_no_entry_and_get_nobody_refused(long seed) {
         RestartRun.Drawn drawn = RestartRun.Drawn.of(Simulation.randomOf(seed));
         try {
-            HARMLESS_TWINS.add(RestartRun.check(drawn));
+            RestartRun.check(drawn);
         } catch (AssertionError e) {
             throw new AssertionError(
                     "%s.%nRepeat it with make test-policy SEED=%d SEEDS=1%n%s".formatted(e.getMessage(), seed, drawn),
                     e);
         }
-    }
-
-    @AfterAll
-    static void nine_in_ten_twins_that_never_stop_do_no_harm() {
-        int count = Collections.frequency(HARMLESS_TWINS, true);
-        System.out.printf("%d of %d twins that never stop do no harm%n", count, HARMLESS_TWINS.size());
-        assertTrue(10 * count >= 9 * HARMLESS_TWINS.size(), "over a tenth of the restart runs check nothing");
     }
 
     @Test

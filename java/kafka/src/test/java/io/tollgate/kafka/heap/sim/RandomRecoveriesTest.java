@@ -1,5 +1,7 @@
 package io.tollgate.kafka.heap.sim;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.HeapBudget;
@@ -38,6 +40,7 @@ class RandomRecoveriesTest {
     @AfterEach
     void close() {
         recoveries.forEach(recovery -> recovery.thread.shutdown());
+        recoveries.forEach(recovery -> recovery.log.clear());
         lines.close();
     }
 
@@ -55,7 +58,7 @@ class RandomRecoveriesTest {
             recoveries.add(new Recovery("orders" + logs, 1 + random.nextInt(8)));
         }
         long capacity = MB + random.nextInt(MB / 2);
-        machine.freeBytes = () -> capacity - usedBytes();
+        machine.freeBytes = () -> capacity - usedBytes() - storeBytes();
 
         List<Recovery> running = new ArrayList<>(recoveries);
         for (long snapshots = 1; !running.isEmpty(); snapshots++) {
@@ -66,6 +69,13 @@ class RandomRecoveriesTest {
             long free = machine.freeBytes(disk);
             assertTrue(free >= MB - snapshots * BLOCK_BYTES, free + " bytes are free after snapshot " + snapshots);
         }
+    }
+
+    /** The store's files have no names, so a walk misses them. */
+    private long storeBytes() {
+        return recoveries.stream()
+                .mapToLong(recovery -> recovery.log.producers().store().fileBytes())
+                .sum();
     }
 
     private long usedBytes() {
@@ -109,8 +119,10 @@ class RandomRecoveriesTest {
             log.in(budget).count();
             log.in(budget).pack(0);
             assertTrue(budget.snapshots().write(log.in(budget), fileOf(++recovered, "snapshot"), true));
+            assertEquals(ENTRIES, log.producerIds().size(), "entries after a segment");
+            assertFalse(log.in(budget).hasFailed(), "the directory fails, although the heap has space");
             if (recovered == segments) {
-                budget.events().opened(log.in(budget), log, () -> false);
+                log.open(budget);
             }
             return recovered < segments;
         }

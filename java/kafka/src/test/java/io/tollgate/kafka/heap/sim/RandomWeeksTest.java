@@ -58,8 +58,7 @@ class RandomWeeksTest {
 
     /** @return the tick at which the state reaches its limit, or the end of the weeks */
     private int runUntilHarm(Weeks weeks, SimulatedBroker broker) {
-        Kind kind = weeks.ofIds() ? Kind.TRANSACTIONAL_IDS : Kind.PACKED;
-        long limitBytes = weeks.ofIds() ? HEAP_BYTES / 2 : HEAP_BYTES / 4;
+        long limitBytes = HEAP_BYTES / 2;
         double[] levels = weeks.levels();
         int tick = 0;
         for (; tick < Weeks.TICKS && levels[tick] < 1; tick++) {
@@ -68,7 +67,12 @@ class RandomWeeksTest {
             }
             BudgetProbe probe = broker.probe();
             long bytes = weeks.ofIds() && weeks.isRestarting(tick) ? 0 : (long) (levels[tick] * limitBytes);
-            probe.usage().add(kind, bytes - probe.usage().current(kind));
+            if (weeks.ofIds()) {
+                Kind ids = Kind.TRANSACTIONAL_IDS;
+                probe.usage().add(ids, bytes - probe.usage().current(ids));
+            } else {
+                probe.pretendIndex(bytes);
+            }
             Plan plan = probe.planner().renew();
             probe.forecaster().tick(plan, tick * Weeks.TICK_MS);
             alerts.evaluate(tick, Gauge.of(plan).percent(), probe.forecaster().nextStepInSeconds());

@@ -4,18 +4,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
  * A broker, its floods, and what else happens to it. A seed draws all of it. Times are in windows,
- * and a window is the idle time that is set at first.
+ * and a window is the time that counts as recent.
  *
  * @param budgetEntries the number of packed entries that fill the budget
  * @param weight see {@link FakeLog#weight}
  * @param coordinators the replicas of the coordinators' topic
  * @param onLoneBroker 0 with even racks; otherwise see {@link SimulatedBroker#addLoneBroker}
  * @param lag see {@link SimulatedBroker#lag}
- * @param fetchedDuringEviction see {@link SimulatedBroker#fetchedDuringEviction}
+ * @param fetchedDuringMove see {@link SimulatedBroker#fetchedDuringMove}
  */
 record Scenario(
         int budgetEntries,
@@ -27,12 +28,18 @@ record Scenario(
         int coordinators,
         int onLoneBroker,
         int lag,
-        int fetchedDuringEviction,
+        int fetchedDuringMove,
         List<Topic> topics,
         List<Flood> floods,
         List<Event> events) {
     /** All floods have ended by then. */
     static final int WINDOWS = 3;
+
+    /**
+     * Large entries make a run fast. With a higher weight, an entry would pack worse than any of
+     * Kafka's, and entries alone could reach the refusal threshold within the stock limit.
+     */
+    private static final int WEIGHT = 3;
 
     /** What each new producer of a flood does. */
     enum Habit {
@@ -68,7 +75,6 @@ record Scenario(
         /** A clean stop, or a crash after which Kafka replays all logs. */
         RESTART,
         SMALLER_SHARE,
-        LONGER_IDLE_TIME,
         /** Another mode than enforce, for a while. */
         PAUSE,
         /** This broker gets a replica of a topic that has leaked for long. */
@@ -76,10 +82,14 @@ record Scenario(
         /** It starts with empty disks, and copies all that was ever written. */
         REPLACEMENT,
         /** Something else than producer state fills the heap, until the floods have ended. */
-        FULL_HEAP
+        FULL_HEAP,
+        /** The disk has no space left, for a while. */
+        FULL_DISK,
+        /** Each write to the disk fails, for a while. */
+        FAILING_DISK
     }
 
-    record Topic(String name, int partitions, int replicas, boolean isCompacted) {}
+    record Topic(String name, int partitions, int replicas) {}
 
     /**
      * @param budgets in each window, if nobody is refused
@@ -102,7 +112,7 @@ record Scenario(
 
     static Scenario draw(Random random) {
         List<Topic> topics = IntStream.range(0, 1 + random.nextInt(3))
-                .mapToObj(i -> new Topic("t" + i, 1 + random.nextInt(3), 1 + random.nextInt(3), random.nextInt(4) == 0))
+                .mapToObj(i -> new Topic("t" + i, 1 + random.nextInt(3), 1 + random.nextInt(3)))
                 .toList();
         List<Flood> floods = new ArrayList<>();
         while (floods.isEmpty()) {
@@ -123,8 +133,8 @@ record Scenario(
         int coordinators = 1 + random.nextInt(3);
         boolean hasUnevenRacks = coordinators > 1 && random.nextBoolean();
         return new Scenario(
-                isLarge ? 6_000 : 2_500 + random.nextInt(1_500),
-                isLarge ? 8 : 4 + random.nextInt(3),
+                isLarge ? 16_000 : 4_000 + random.nextInt(3_000),
+                WEIGHT,
                 random.nextBoolean() ? 0.25 : random.nextDouble(0.1, 0.3),
                 60_000L * (2 + random.nextInt(14)),
                 1 + random.nextInt(3),
@@ -155,6 +165,12 @@ record Scenario(
 
     boolean has(Change change) {
         return events.stream().anyMatch(event -> event.change == change);
+    }
+
+    /** Whether each flood leaves nothing but entries. */
+    boolean leaksOnlyEntries() {
+        Set<Habit> habits = Set.of(Habit.WRITES, Habit.SPREADS, Habit.COMMITS, Habit.WRITES_TO_UNGUARDED_LEADER);
+        return floods.stream().allMatch(flood -> habits.contains(flood.habit));
     }
 
     int entryBytes() {
@@ -189,7 +205,6 @@ record Scenario(
     Map<String, String> settings() {
         return Map.of(
                 "producer.id.quota.heap.share", Double.toString(share),
-                "producer.id.quota.min.idle.ms", Long.toString(windowMs),
                 "transaction.max.timeout.ms", Long.toString(ms(transactionWindows)),
                 "transactional.id.expiration.ms", Long.toString(ms(transactionalIdWindows)));
     }

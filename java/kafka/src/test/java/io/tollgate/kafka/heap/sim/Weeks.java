@@ -7,7 +7,8 @@ import java.util.Random;
  * Two weeks of a load that a seed draws, and the state that it leaves by a plain sum. Nothing here
  * comes from the agent. Times are in ticks of two minutes, and amounts are fractions of the limit.
  *
- * @param ofIds whether the load brings transactional IDs. Otherwise it brings entries
+ * @param ofIds whether the load brings transactional IDs. Otherwise it brings entries, whose
+ *     index in the heap is the state
  * @param swing how far the daily curve leaves its mean
  * @param weekend the rate on two days of seven, as a fraction of that on the others
  * @param ramps whether the rate grows from nothing all through the weeks
