@@ -8,7 +8,6 @@ import static io.tollgate.kafka.hooks.ProducerStateHook.ENTRY;
 import static io.tollgate.kafka.hooks.ProducerStateHook.MANAGER;
 import static io.tollgate.kafka.pack.PackedEntry.NONE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
@@ -254,7 +253,10 @@ class ChangedKafkaTest {
 
         static void failToLoad(Path folder) throws IOException {
             ImmutableEntries entries = new ImmutableEntries(
-                    List.of(Entries.open(0, 0)), PackedEntries.EMPTY.with(Entries.nonTransactionalOnes(1, 500)));
+                    List.of(Entries.open(0, 0)),
+                    PackedEntries.EMPTY.with(Entries.nonTransactionalOnes(1, 500)),
+                    List.of(),
+                    0);
             new PackedFolder(() -> folder)
                     .write(
                             folder.resolve("00000000000000001000.snapshot"),
@@ -273,7 +275,7 @@ class ChangedKafkaTest {
             PackedEntry entry = Entries.nonTransactional(1, 5);
             log.state().producers().addPacked(List.of(entry));
             manager.updateMapEndOffset(10);
-            log.open(manager, () -> false);
+            log.open(manager, cause -> {});
             log.observe(0, 1, NOW_MS, 1_000);
             log.observe(1_000, 1, NOW_MS, 1_000);
 
@@ -287,11 +289,11 @@ class ChangedKafkaTest {
                 while (thread.isAlive() && thread.getState() != Thread.State.BLOCKED) {
                     Thread.sleep(1);
                 }
-                assertTrue(log.view(1_000, NOW_MS).isIdle(entry));
+                assertEquals(1_000, log.idleMs(entry));
             }
             truncation.get();
             assertEquals(0, log.size().entries());
-            assertFalse(log.view(1_000, NOW_MS).isIdle(entry), "its offset will be used again");
+            assertEquals(0, log.idleMs(entry), "its offset will be used again");
         }
 
         static void packTwentyBatches(Path folder) throws IOException {
@@ -317,12 +319,15 @@ class ChangedKafkaTest {
             exceedStockLimit(manager);
             assertTrue(new HashMap<>(manager.activeProducers()).size() <= 10_000);
             HeapCallbacks.hasDescribed();
-            assertEquals(before, List.copyOf(manager.lastEntry(7).orElseThrow().batchMetadata()));
+            synchronized (manager) {
+                assertEquals(
+                        before, List.copyOf(manager.lastEntry(7).orElseThrow().batchMetadata()));
+            }
         }
 
         private static void exceedStockLimit(ProducerStateManager manager) {
             HeapCallbacks.budget().configure(Simulation.settings(Map.of("producer.id.quota.heap.share", "0.0000001")));
-            Managers.logOf(manager).open(manager, () -> false);
+            Managers.logOf(manager).open(manager, cause -> {});
         }
 
         private static String partsOffAfterStart() {

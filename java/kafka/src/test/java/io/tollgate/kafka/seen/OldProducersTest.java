@@ -14,10 +14,13 @@ import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.pack.Entries;
 import io.tollgate.kafka.pack.ImmutableEntries;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -40,7 +43,7 @@ class OldProducersTest {
         FakeLog log = new FakeLog(topic);
         log.producers().addPacked(Entries.nonTransactionalOnes(0, packed));
         log.append(UNPACKED_ID, 0);
-        log.in(budget).open(log, () -> false);
+        log.in(budget).open(log, cause -> {});
         old.opened(log.in(budget));
         return log;
     }
@@ -64,6 +67,18 @@ class OldProducersTest {
         assertTrue(old.catchUp());
         assertTrue(knowsAll());
 
+        assertFalse(old.catchUp());
+        log.clear();
+        assertTrue(knowsAll());
+    }
+
+    @Test
+    void the_producers_on_disk_are_recorded_too(@TempDir Path disk) throws IOException {
+        switchOn();
+        FakeLog log = loaded("orders", PACKED);
+        log.producers().moveToDisk(Long.MAX_VALUE, disk);
+        assertTrue(knows(7));
+        assertTrue(old.catchUp());
         assertFalse(old.catchUp());
         log.clear();
         assertTrue(knowsAll());
