@@ -194,11 +194,17 @@ public final class HeapDiagnostics {
     /** Returns the kind of state that has made an action necessary, such as packing or refusing. */
     Kind causeOf(Step step) {
         return switch (step) {
-            case PACK -> largest(usage.snapshot().afterFailover());
+            case PACK -> causeOfPacking(usage.snapshot().afterFailover());
             case MOVE -> Kind.PACKED;
             case EXPIRE_SENSORS -> Kind.SENSORS;
             case REFUSE -> gauge().kind();
         };
+    }
+
+    /** Sensors cause packing if they leave producer state less than its budget. */
+    private Kind causeOfPacking(Amounts state) {
+        boolean hasManySensors = state.of(Kind.SENSORS) > planner.policy().limits().budget();
+        return hasManySensors ? Kind.SENSORS : largest(state);
     }
 
     /** Returns sentences that say where this kind of state is, and which user adds it. */
@@ -246,8 +252,10 @@ public final class HeapDiagnostics {
     }
 
     private long minBytesToBlame(Kind kind, long grownBytes) {
-        long ofState = Math.max(
-                planner.policy().limits().budget() / BLAME_BUDGET_DIVISOR, usage.current(kind) / BLAME_STATE_DIVISOR);
+        long onDisk = kind == Kind.PACKED ? usage.storedEntries() * usage.bytesPerEntry() : 0;
+        long stateBytes = usage.current(kind) + onDisk;
+        long ofState =
+                Math.max(planner.policy().limits().budget() / BLAME_BUDGET_DIVISOR, stateBytes / BLAME_STATE_DIVISOR);
         return Math.max(ofState, grownBytes / BLAME_GROWTH_DIVISOR);
     }
 
