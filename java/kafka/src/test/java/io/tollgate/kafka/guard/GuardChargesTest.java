@@ -26,7 +26,7 @@ class GuardChargesTest extends Simulation {
 
     /** Returns the users that were recently charged for this kind of state. */
     private List<String> charged(Kind kind) {
-        return probe.ledger().bytesByUser(kind, probe.planner().policy(), machine.nowMs).stream()
+        return probe.ledger().bytesByUser(kind, probe.planner().latest(), machine.nowMs).stream()
                 .map(UserBytes::user)
                 .toList();
     }

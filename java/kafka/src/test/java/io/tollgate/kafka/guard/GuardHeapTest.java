@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 
 /** What the heap's budget changes in the guard's decision on a produce request. */
 class GuardHeapTest extends ProduceRig {
-    private static final long FORGOTTEN = 1;
+    private static final long OLD = 1;
     private static final long NEW = 1_000_000;
 
     private final FakeMachine machine = new FakeMachine();
     private final HeapBudget budget = machine.budget();
 
-    /** Its startup finds too many producers in the topic, so it evicts the first ones. */
+    /** Its startup finds too many producers in the topic, so it moves the first ones to disk. */
     private void startAfterAFlood() throws Exception {
         broker.properties.put("log.cleaner.enable", "false");
         Settings settings = Settings.read(broker.properties);
@@ -36,12 +36,21 @@ class GuardHeapTest extends ProduceRig {
             log.append(id, 0);
             budget.events().added(log.in(budget), id);
         }
-        assertFalse(log.has(FORGOTTEN));
-        budget.events().opened(log.in(budget), log, () -> false);
+        assertTrue(log.has(OLD) && log.stored() > FakeMachine.BUDGET);
+        log.open(budget);
     }
 
-    /** @return the first producer ID that was refused */
+    /** Floods a broker whose disk is full, and returns the first producer ID that was refused. */
     private long flood() throws Exception {
+        machine.freeBytes = () -> 0;
+        FakeLog followed = new FakeLog("followed");
+        followed.open(budget);
+        synchronized (followed) {
+            for (long id = 3 * NEW; id < 3 * NEW + FakeMachine.BUDGET; id++) {
+                followed.append(id, 0);
+                budget.events().added(followed.in(budget), id);
+            }
+        }
         for (long id = NEW; id < NEW + FakeMachine.BUDGET; id++) {
             long admitted = total("Admitted");
             if (!passes(request(batch(0, id, 0), batch(1, id, 0), batch(2, id, 0)))) {
@@ -53,14 +62,14 @@ class GuardHeapTest extends ProduceRig {
     }
 
     @Test
-    void a_forgotten_producer_comes_back_without_a_charge_if_its_user_may_write_to_its_topic() throws Exception {
+    void an_old_producer_comes_back_without_a_charge_if_its_user_may_write_to_its_topic() throws Exception {
         broker.properties.put(Setting.RATE.key, "1");
         startAfterAFlood();
         assertTrue(passes(request(batch(0, NEW, 0))));
-        assertTrue(passes(request(batch(0, FORGOTTEN, 57))));
-        assertTrue(passes(request(new Batch("other", 0, FORGOTTEN + 1, 0, 1))));
+        assertTrue(passes(request(batch(0, OLD, 57))));
+        assertTrue(passes(request(new Batch("other", 0, OLD + 1, 0, 1))));
         broker.forbidden.add("t");
-        assertFalse(passes(request(new Batch("other", 0, FORGOTTEN + 2, 0, 1))));
+        assertFalse(passes(request(new Batch("other", 0, OLD + 2, 0, 1))));
         assertEquals(1, total("Admitted"));
     }
 
@@ -69,10 +78,10 @@ class GuardHeapTest extends ProduceRig {
         broker.properties.put(Setting.RATE.key, "1");
         Settings settings = Settings.read(broker.properties);
         guard = new Guard(broker, settings.engine(), settings, new LiveQuotas(), machine.oldProducers, budget, null);
-        machine.oldProducers.addedWithoutBudget(this, "other", false, FORGOTTEN);
+        machine.oldProducers.addedWithoutBudget(this, "other", false, OLD);
         assertTrue(passes(request(batch(0, NEW, 0))));
         assertFalse(passes(request(batch(0, NEW + 1, 0))));
-        assertTrue(passes(request(batch(0, FORGOTTEN, 57))));
+        assertTrue(passes(request(batch(0, OLD, 57))));
         assertEquals(0, total("HeapBudgetBytes"));
     }
 
@@ -105,21 +114,21 @@ class GuardHeapTest extends ProduceRig {
 
     private static long chargedBytes(BudgetProbe probe) {
         return probe.ledger()
-                .bytesByUser(Kind.PACKED, probe.planner().policy(), 0)
+                .bytesByUser(Kind.PACKED, probe.planner().latest(), 0)
                 .get(0)
                 .bytes();
     }
 
     @Test
-    void a_refused_batch_of_a_forgotten_producer_is_not_overtaken() throws Exception {
+    void a_refused_batch_of_an_old_producer_is_not_overtaken() throws Exception {
         broker.properties.put(Setting.RATE.key, "1");
         startAfterAFlood();
         assertTrue(passes(request(batch(0, NEW, 0))));
         // Refused for the other producer ID. The partition would now take any sequence number.
-        assertFalse(passes(request(batch(0, FORGOTTEN, 57), batch(1, NEW + 1, 0))));
-        assertFalse(passes(request(batch(0, FORGOTTEN, 58))));
-        assertTrue(passes(request(batch(0, FORGOTTEN, 57))));
-        assertTrue(passes(request(batch(0, FORGOTTEN, 58))));
+        assertFalse(passes(request(batch(0, OLD, 57), batch(1, NEW + 1, 0))));
+        assertFalse(passes(request(batch(0, OLD, 58))));
+        assertTrue(passes(request(batch(0, OLD, 57))));
+        assertTrue(passes(request(batch(0, OLD, 58))));
     }
 
     @Test
@@ -131,7 +140,7 @@ class GuardHeapTest extends ProduceRig {
         assertEquals(0, total("Throttled"));
 
         assertTrue(passes(request(batch(0, NEW, 1))));
-        assertTrue(passes(request(batch(0, FORGOTTEN, 57))));
+        assertTrue(passes(request(batch(0, OLD, 57))));
         assertTrue(passes(new Request("bob", List.of(batch(0, 2 * NEW, 0)))));
         assertEquals(0, total("Faults"));
     }

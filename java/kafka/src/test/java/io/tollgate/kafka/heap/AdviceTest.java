@@ -15,7 +15,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -26,27 +25,27 @@ class AdviceTest extends Simulation {
     private static final String SET_PACK = Setting.MODE.key + "=pack";
     /** The stages are reached in a smaller budget, so that each needs few entries. */
     private static final int SMALL = 2_000;
+    /** The size of a transactional ID, in packed entries. */
+    private static final int ENTRIES_FOR_ID = 11;
 
     private final List<FakeLog> leaky = topic("leaky", 1);
     private final Map<String, String> stored = new HashMap<>(Map.of(Setting.HEAP_SHARE.key, "0.05"));
 
-    /** What mode enforce does about a leak, given its size in budgets and its duration. */
+    /** What mode enforce does about a leak, given its size in budgets. */
     enum Stage {
-        PACKS(0.5, MIN_IDLE),
-        FORGETS_IDLE(1.5, 4 * MIN_IDLE),
-        REFUSES(2.3, MIN_IDLE / 2),
-        FORGETS_ACTIVE(4, MIN_IDLE / 2);
+        PACKS(0.4),
+        MOVES(4),
+        /** Its producers leak transactional IDs, which cannot leave the heap. */
+        REFUSES(2.3);
 
         private final double budgets;
-        private final long durationMs;
 
-        Stage(double budgets, long durationMs) {
+        Stage(double budgets) {
             this.budgets = budgets;
-            this.durationMs = durationMs;
         }
     }
 
-    private record Harm(long forgotten, long forgottenActive, long refused) {}
+    private record Harm(long lost, long refused, boolean isOffline) {}
 
     static Stream<Arguments> modesAndStages() {
         return Stream.of("enforce", "pack", "observe", "off")
@@ -58,20 +57,27 @@ class AdviceTest extends Simulation {
         change(settings(stored));
     }
 
+    /** The leak reaches its size in a quarter of an hour. */
     private void leak(Stage stage, long durationMs) {
-        double inMinIdle = stage.budgets * SMALL * MIN_IDLE / stage.durationMs;
-        run(durationMs, second -> atRate(second, inMinIdle, () -> produce("leak", 1, leaky)));
+        double entries = stage.budgets * SMALL;
+        run(durationMs, second -> {
+            if (stage == Stage.REFUSES) {
+                atRate(second, entries / ENTRIES_FOR_ID, () -> newTransactionalId("leak"));
+            } else {
+                atRate(second, entries, () -> produce("leak", 1, leaky));
+            }
+        });
     }
 
     private Harm harm() {
-        return new Harm(leaky.get(0).added - leaky.get(0).entries(), broker.jmx("ForgottenEarly"), broker.refused());
+        return new Harm(broker.missing(), broker.refused(), broker.isOffline());
     }
 
     @ParameterizedTest
     @MethodSource("modesAndStages")
     void a_switch_that_status_names_harms_no_more_than_it_says(String mode, Stage stage) {
         setMode(mode);
-        leak(stage, stage.durationMs);
+        leak(stage, WINDOW);
         Advice advice = broker.status();
         if (advice.next().contains(SET_PACK)) {
             Harm before = harm();
@@ -82,7 +88,7 @@ class AdviceTest extends Simulation {
             assertTrue(advice.exitStatus() < 2, advice.now());
         }
         if (!advice.next().contains("enforce")) {
-            assertTrue(stage == Stage.PACKS || mode.equals("enforce"), "nothing leads to enforce: " + advice);
+            assertTrue(stage != Stage.REFUSES || mode.equals("enforce"), "nothing leads to enforce: " + advice);
             return;
         }
 
@@ -92,33 +98,30 @@ class AdviceTest extends Simulation {
         leak(stage, MINUTE);
         Harm after = harm();
         String next = advice.next();
-        assertTrue(after.forgotten == before.forgotten || next.contains("duplicate"), next);
-        assertTrue(after.forgottenActive == before.forgottenActive || next.contains("any retry"), next);
+        assertEquals(new Harm(0, after.refused, false), after);
         assertTrue(after.refused == before.refused || next.contains("messages could fail"), next);
     }
 
-    @ParameterizedTest
-    @EnumSource(names = "PACKS", mode = EnumSource.Mode.EXCLUDE)
-    void an_operator_who_waits_as_told_harms_nobody(Stage stage) {
+    @Test
+    void an_operator_who_waits_as_told_harms_nobody() {
         setMode("pack");
-        leak(stage, stage.durationMs);
+        leak(Stage.REFUSES, WINDOW);
         assertTrue(broker.status().next().contains("wait until LIMIT is below 90 %"));
-        leaky.get(0).expirationMs = 2 * HOUR;
         while (broker.jmx("HeapLimitPercent") >= 90) {
-            idle(MINUTE);
-            broker.expire();
+            run(HOUR, MINUTE, minute -> {});
         }
         Harm before = harm();
         setMode("enforce");
         run(MINUTE, second -> produce("fixed", 1, leaky));
+        assertTrue(newTransactionalId("fixed"));
         assertEquals(before, harm());
-        assertFalse(broker.status().now().contains("forg"), broker.status().now());
+        assertFalse(broker.status().now().contains("refuses"), broker.status().now());
     }
 
     @Test
     void status_names_the_way_to_end_refusals() {
         setMode("enforce");
-        leak(Stage.REFUSES, Stage.REFUSES.durationMs);
+        leak(Stage.REFUSES, WINDOW);
         Advice advice = broker.status();
         assertEquals("refuses new producers", advice.now());
         assertTrue(advice.next().contains(SET_PACK) && advice.next().contains("heap can then fill"), advice.next());
@@ -127,7 +130,7 @@ class AdviceTest extends Simulation {
     @Test
     void a_warning_leads_to_the_client_of_a_leak_that_has_paused() {
         setMode("enforce");
-        leak(Stage.PACKS, 3 * MIN_IDLE / 2);
+        leak(Stage.MOVES, WINDOW);
         idle(2 * HOUR);
         Advice advice = broker.status();
         assertEquals("", probe.diagnostics().topClient());

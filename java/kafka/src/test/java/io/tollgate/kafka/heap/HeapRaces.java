@@ -6,6 +6,7 @@ import static io.tollgate.kafka.heap.sim.Simulation.HOUR;
 import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.sim.FakeDisk;
@@ -13,247 +14,241 @@ import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.TinyBroker;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
-import io.tollgate.kafka.heap.state.IdleFile;
 import io.tollgate.kafka.pack.PackedEntry;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
-import java.util.stream.Stream;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.function.Executable;
 
 /**
- * The scenarios of {@code make test-schedules}. Most have more state than the last resort allows,
- * and enough of it can be evicted without harm. Keep them tiny, or a scheduler will not find the
- * one bad order. Each needs a row in tests/schedules/plant-faults.
+ * The scenarios of {@code make test-schedules}. In each, packed entries move to disk or are merged
+ * there while Kafka uses their log. Keep them tiny, or a scheduler will not find the one bad order.
+ * Each needs a row in tests/schedules/plant-faults.
  */
 public final class HeapRaces {
     private static final long NEW = 1_000;
 
+    /** A number of packed entries that is beyond the stock limit, and must move. */
+    private static final int DUE = 70;
+
+    // The first producer IDs of the three groups in logWithMergeDue. The last group ends at DUE.
+    private static final int EXPIRED = 0;
+    private static final int OLD = 50;
+    private static final int RECENT = 60;
+
     private HeapRaces() {}
 
-    /** Two fetchers assist with the eviction, beside the tick. */
+    /** Two fetchers assist with the move, beside the tick. */
     public static void writers() {
         TinyBroker broker = new TinyBroker();
-        FakeLog clicks = broker.copy("clicks", 140);
-        FakeLog events = broker.copy("events", 140);
+        FakeLog clicks = broker.copy("clicks", DUE);
+        FakeLog events = broker.copy("events", DUE);
         race(() -> fetch(broker, clicks), () -> fetch(broker, events), broker::tick);
-        assertTrue(broker.probe.forgetter().entries() > 0);
-        assertTrue(clicks.entries() + events.entries() >= 200, "several threads have freed the same excess");
-        broker.assertPromises();
+        assertTrue(clicks.stored() > 0 && events.stored() > 0);
+        broker.assertNothingIsLost();
+        finish(broker);
     }
 
-    /** The second entry exceeds the unpacked limit, so the fetcher packs and then evicts. */
+    /** These entries exceed the unpacked limit, so the fetcher packs and then moves. */
     private static void fetch(TinyBroker broker, FakeLog log) {
-        broker.write(log, NEW, HOUR);
-        broker.write(log, NEW + 1, HOUR);
+        LongStream.range(NEW, NEW + 4).forEach(id -> broker.write(log, id, HOUR));
     }
 
-    /** A copy has just enough history for the excess, and more arrives during the round. */
-    public static void arrivals() {
-        TinyBroker broker = new TinyBroker();
-        broker.addPacked(broker.log("busy"), 210, 0);
-        FakeLog clicks = broker.copy("clicks", 30);
-        race(() -> broker.addPacked(clicks, 30, HOUR), broker::forget);
-        broker.assertPromises();
-    }
-
-    /** The oldest producer comes back while its entry is being forgotten. */
+    /** A producer comes back while its entry moves. The guard's lookup takes no log's lock. */
     public static void lookup() {
         TinyBroker broker = new TinyBroker();
-        FakeLog clicks = broker.copy("clicks", 280);
-        race(() -> broker.write(clicks, 0, 0), broker::forget);
-        assertTrue(clicks.has(0));
-        broker.assertPromises();
+        FakeLog clicks = broker.copy("clicks", DUE);
+        race(() -> broker.write(clicks, 0, 0), () -> assertTrue(clicks.has(0)), broker::move);
+        assertEquals(DUE, lastOffset(clicks, 0));
+        broker.assertNothingIsLost();
+        finish(broker);
     }
 
-    /** The flooded topic is deleted or moves away. */
+    /** The flooded topic is deleted or moves away, just when its entries move. */
     public static void close() {
         TinyBroker broker = new TinyBroker();
-        FakeLog clicks = broker.copy("clicks", 280);
-        race(() -> broker.budget.events().closed(broker.tracked(clicks)), broker::forget);
-        broker.assertPromises();
+        FakeLog clicks = broker.copy("clicks", DUE);
+        broker.move();
+        broker.addPacked(clicks, DUE, HOUR);
+        race(() -> closeLog(broker, clicks), broker::move);
+        finish(broker);
     }
 
-    /** Kafka empties a log, and active producers get the offsets of its idle ones. */
-    public static void truncation() {
-        truncateAfterViews(0);
-    }
-
-    /**
-     * Kafka empties a log just when a batch is about to remove entries. A scheduler rarely hits
-     * that moment by chance. So Kafka waits for the agent's third view of the log: the first view
-     * plans the round, the second chooses the entries, and the third belongs to their removal.
-     */
-    public static void truncationInBatch() {
-        truncateAfterViews(3);
-    }
-
-    private static void truncateAfterViews(int count) {
+    /** Kafka's expiry removes entries, wherever they are by then, and a sweep counts them. */
+    public static void expiry() {
         TinyBroker broker = new TinyBroker();
-        broker.addPacked(broker.log("busy"), 210, 0);
-        FakeLog clicks = broker.log("clicks");
-        broker.addPacked(clicks, 30, HOUR);
-        broker.letBecomeIdle(clicks);
-        CountDownLatch views = new CountDownLatch(count);
-        clicks.duringView = views::countDown;
+        FakeLog clicks = logWithThreeGroups(broker);
+        Executable agent = () -> {
+            broker.move();
+            broker.machine.runFileTasks();
+        };
+        race(() -> broker.expire(clicks), agent, broker.tracked(clicks)::count);
+        assertHas(broker, clicks, ids(OLD, DUE));
+        finish(broker);
+    }
+
+    /** A producer comes back during a merge, and its new entry moves into another run. */
+    public static void merge() {
+        TinyBroker broker = new TinyBroker();
+        FakeLog clicks = logWithMergeDue(broker);
         Executable kafka = () -> {
-            views.await();
+            broker.write(clicks, OLD, 0);
+            broker.tracked(clicks).pack(0);
+            broker.tracked(clicks).moveToDisk(Long.MAX_VALUE, Path.of(clicks.disk()));
+        };
+        race(kafka, broker.machine::runFileTasks);
+        assertHas(broker, clicks, ids(OLD, DUE));
+        assertEquals(DUE, lastOffset(clicks, OLD));
+        finish(broker);
+    }
+
+    /** More entries expire during a sweep and a merge. */
+    public static void expiryInMerge() {
+        TinyBroker broker = new TinyBroker();
+        FakeLog clicks = logWithMergeDue(broker);
+        clicks.expirationMs = HOUR / 2;
+        race(() -> broker.expire(clicks), broker.machine::runFileTasks);
+        assertHas(broker, clicks, ids(RECENT, DUE));
+        finish(broker);
+    }
+
+    /** Kafka empties a log during a merge, and other producers write to it. */
+    public static void truncation() {
+        TinyBroker broker = new TinyBroker();
+        FakeLog clicks = logWithMergeDue(broker);
+        Executable kafka = () -> {
             broker.truncate(clicks);
             broker.addPacked(clicks, 5, 0);
         };
-        race(kafka, broker::forget);
-        assertEquals(5, clicks.entries(), "new entries");
-        broker.assertUsageIsTheSum();
-        broker.assertNoHarm();
+        race(kafka, broker.machine::runFileTasks);
+        assertHas(broker, clicks, ids(0, 5));
+        finish(broker);
     }
 
-    /** Enough has expired, whether Kafka, a fetcher or the background thread removes it. */
-    public static void expiry() {
+    /** A log closes during a sweep and a merge, which then find their file closed. */
+    public static void closeInMerge() {
         TinyBroker broker = new TinyBroker();
-        FakeLog clicks = broker.copy("clicks", 1);
-        FakeLog busy = broker.log("busy");
-        busy.expirationMs = DAY;
-        broker.addPacked(busy, 60, 2 * DAY);
-        broker.addPacked(busy, 200, 0);
-        race(() -> broker.expire(busy), () -> fetch(broker, clicks), broker::forget);
-        assertEquals(200, busy.entries());
-        assertEquals(0, broker.probe.forgetter().entries(), "entries counted as forgotten");
-        broker.assertUsageIsTheSum();
-        broker.assertNoHarm();
+        FakeLog clicks = logWithMergeDue(broker);
+        race(() -> closeLog(broker, clicks), broker.machine::runFileTasks);
+        finish(broker);
     }
 
-    /** An operator stops the forgetting. Only a step that has begun may still remove entries. */
-    public static void mode() {
+    /** The background thread lists the stored producers for the quota, during a merge. */
+    public static void listing() {
         TinyBroker broker = new TinyBroker();
-        List<FakeLog> logs =
-                Stream.generate(() -> broker.copy("clicks", 90)).limit(3).toList();
-        LongSupplier evictedLogs =
-                () -> logs.stream().filter(log -> log.entries() < log.added).count();
-        AtomicLong evictedBefore = new AtomicLong();
-        Executable operator = () -> {
-            broker.budget.configure(TinyBroker.MODE_PACK);
-            evictedBefore.set(evictedLogs.getAsLong());
-        };
-        race(operator, broker::forget);
-        assertTrue(evictedLogs.getAsLong() <= evictedBefore.get() + 1, "forgotten in mode pack");
-        broker.assertPromises();
+        FakeLog clicks = logWithMergeDue(broker);
+        List<Long> listed = new ArrayList<>();
+        Executable lister = () -> clicks.producers()
+                .store()
+                .producerIds()
+                .forEachRemaining(group -> LongStream.of(group).forEach(listed::add));
+        race(lister, broker.machine::runFileTasks);
+        assertEquals(List.copyOf(ids(OLD, DUE)), listed.stream().sorted().toList());
+        finish(broker);
     }
 
-    /** A segment rolls, while the tick packs and forgets. */
+    /** A segment rolls, while a merge replaces the run that its snapshot reads, and more moves. */
     public static void roll() throws IOException {
         TinyBroker broker = new TinyBroker();
-        FakeLog clicks = broker.copy("clicks", 280);
-        broker.write(clicks, NEW, HOUR);
+        FakeLog clicks = logWithMergeDue(broker);
+        broker.addPacked(clicks, DUE, 0);
         try (Folder folder = new Folder(broker, clicks)) {
-            Set<Long> before = clicks.producerIds();
-            Set<Long> after = new HashSet<>();
-            Executable kafka = () -> {
-                folder.roll(1_000);
-                after.addAll(clicks.producerIds());
-            };
-            race(kafka, broker::tick);
-            folder.assertLoads(1_000, after, before);
+            race(() -> folder.roll(1_000), broker.machine::runFileTasks, broker::move);
+            folder.assertLoads(1_000, ids(OLD, 2 * DUE));
         }
-        broker.assertPromises();
+        assertHas(broker, clicks, ids(OLD, 2 * DUE));
+        finish(broker);
     }
 
-    /** An older file shrinks to a delta file, while entries are evicted. */
+    /** An older file shrinks to a delta file, while entries move. */
     public static void cleaning() throws IOException {
         TinyBroker broker = new TinyBroker();
-        broker.addPacked(broker.log("busy"), 200, 0);
-        FakeLog clicks = broker.copy("clicks", 60);
+        FakeLog clicks = broker.copy("clicks", DUE);
         try (Folder folder = new Folder(broker, clicks)) {
-            Set<Long> before = clicks.producerIds();
             folder.roll(1_000);
             folder.roll(2_000);
             // As after a truncation, Kafka writes the second snapshot anew.
-            race(broker.machine::runFileTasks, broker::forget, () -> folder.roll(2_000));
-            folder.assertLoads(1_000, clicks.producerIds(), before);
-            folder.assertLoads(2_000, clicks.producerIds(), before);
+            race(broker.machine::runFileTasks, broker::move, () -> folder.roll(2_000));
+            folder.assertLoads(1_000, ids(0, DUE));
+            folder.assertLoads(2_000, ids(0, DUE));
         }
-        broker.assertPromises();
+        broker.assertNothingIsLost();
+        finish(broker);
     }
 
-    /** A log loads a snapshot and opens. Its entries count as active, so a copy has to give way. */
-    public static void load() throws IOException {
-        TinyBroker earlier = new TinyBroker();
-        FakeLog saved = earlier.copy("orders", 60);
+    /** A log replays its records and opens. Until then, only its thread may move its entries. */
+    public static void load() {
         TinyBroker broker = new TinyBroker();
-        broker.copy("clicks", 280);
+        broker.copy("clicks", DUE / 2);
         FakeLog orders = new FakeLog("orders", 0);
-        orders.added = saved.added;
         broker.logs.add(orders);
-        try (Folder folder = new Folder(earlier, saved)) {
-            folder.roll(1_000);
-            race(() -> folder.load(1_000, orders, broker.budget), broker::forget);
-        }
-        assertEquals(saved.producerIds(), orders.producerIds());
-        broker.assertPromises();
+        Executable loader = () -> {
+            broker.write(orders, NEW, 0);
+            broker.addPacked(orders, DUE, 0);
+            orders.open(broker.budget);
+        };
+        race(loader, broker::move);
+        broker.assertNothingIsLost();
+        finish(broker);
     }
 
-    /** A clock is saved, while Kafka truncates its log and active producers get the offsets. */
-    public static void savedClock() {
-        TinyBroker broker = new TinyBroker();
-        try (FakeDisk disk = new FakeDisk()) {
-            FakeLog clicks = logWithSaveDue(broker, disk);
-            Executable kafka = () -> {
-                broker.truncate(clicks);
-                disk.newEpoch(clicks);
-                broker.addPacked(clicks, 5, 0);
-            };
-            race(broker.machine::runFileTasks, kafka);
-
-            PackedEntry active = clicks.packedEntries().findAny().orElseThrow();
-            assertEquals(0, clicks.in(new FakeMachine().budget()).idleMs(active), "idle after a crash");
-        }
+    private static FakeLog logWithThreeGroups(TinyBroker broker) {
+        FakeLog log = broker.log("clicks");
+        log.expirationMs = DAY;
+        broker.addPacked(log, OLD - EXPIRED, 2 * DAY);
+        broker.addPacked(log, RECENT - OLD, HOUR);
+        broker.addPacked(log, DUE - RECENT, 0);
+        return log;
     }
 
-    /** Kafka closes a log and deletes its files, while its clock is saved. */
-    public static void deletion() {
-        deleteAfterDirectoryCalls(0);
+    /** Returns a log whose one run has mostly expired, so that a sweep and a rewrite are due. */
+    private static FakeLog logWithMergeDue(TinyBroker broker) {
+        FakeLog log = logWithThreeGroups(broker);
+        broker.move();
+        assertEquals(DUE, log.stored());
+        broker.expire(log);
+        return log;
     }
 
-    /**
-     * Kafka deletes a log just when a save is about to create its file. A save asks for the log's
-     * directory three times, and the last time after it has checked that the log is open.
-     */
-    public static void deletionBeforeWrite() {
-        deleteAfterDirectoryCalls(3);
+    /** As the hooks before and after Kafka closes a log. */
+    private static void closeLog(TinyBroker broker, FakeLog log) {
+        broker.budget.events().closed(broker.tracked(log));
+        broker.tracked(log).withLock(log.producers().store()::close);
     }
 
-    private static void deleteAfterDirectoryCalls(int count) {
-        TinyBroker broker = new TinyBroker();
-        try (FakeDisk disk = new FakeDisk()) {
-            FakeLog clicks = logWithSaveDue(broker, disk);
-            Path file = clicks.directory.resolve(IdleFile.NAME);
-            CountDownLatch calls = new CountDownLatch(count);
-            clicks.duringDirectoryCall = calls::countDown;
-            Executable kafka = () -> {
-                calls.await();
-                broker.budget.events().closed(broker.tracked(clicks));
-                Files.deleteIfExists(file);
-            };
-            race(broker.machine::runFileTasks, kafka);
-            assertFalse(Files.exists(file), "a file was written after its log had closed");
+    private static Set<Long> ids(long from, long to) {
+        return LongStream.range(from, to).boxed().collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    private static long lastOffset(FakeLog log, long producerId) {
+        synchronized (log) {
+            return ((PackedEntry) log.producers().get(producerId)).lastOffset();
         }
     }
 
-    private static FakeLog logWithSaveDue(TinyBroker broker, FakeDisk disk) {
-        FakeLog clicks = broker.log("clicks");
-        disk.add(clicks);
-        broker.addPacked(clicks, 110, HOUR);
-        broker.letBecomeIdle(clicks);
-        broker.tick();
-        assertTrue(broker.tracked(clicks).savedClock().isDue());
-        return clicks;
+    /** Once the file thread is done, the log has just these producers, each of them once. */
+    private static void assertHas(TinyBroker broker, FakeLog log, Set<Long> producerIds) {
+        broker.machine.runFileTasks();
+        assertEquals(producerIds.size(), log.entries(), "entries");
+        assertEquals(producerIds, log.producerIds());
+    }
+
+    /** Checks what holds after each race, and closes the store's files. */
+    private static void finish(TinyBroker broker) {
+        broker.assertUsageIsTheSum();
+        assertFalse(broker.probe.storeFiles().isBlocked(), "the store is blocked");
+        for (FakeLog log : broker.logs) {
+            assertNull(log.failure, "failure of the log directory");
+            log.producers().store().close();
+        }
     }
 
     /** The directory of one log. */
@@ -278,16 +273,16 @@ public final class HeapRaces {
             SnapshotLoads.Search search = budget.loads().begin(into.in(budget), 0);
             assertEquals(List.of(), search.read(snapshot(offset)));
             search.end();
-            budget.events().opened(into.in(budget), into, () -> false);
+            into.open(budget);
         }
 
-        void assertLoads(long offset, Set<Long> required, Set<Long> allowed) throws IOException {
-            HeapBudget next = new FakeMachine().budget();
+        /** A startup loads the snapshot at this offset, which must have just these producers. */
+        void assertLoads(long offset, Set<Long> producerIds) throws IOException {
             FakeLog loaded = new FakeLog(log.topic(), 0);
-            load(offset, loaded, next);
-            assertEquals(0, new BudgetProbe(next).forgetter().entries(), "entries lost in the load");
-            Set<Long> ids = loaded.producerIds();
-            assertTrue(ids.containsAll(required) && allowed.containsAll(ids), "the snapshot is not whole");
+            load(offset, loaded, new FakeMachine().budget());
+            assertEquals(producerIds, loaded.producerIds());
+            assertEquals(producerIds.size(), loaded.entries(), "entries after a startup");
+            loaded.clear();
         }
 
         @Override

@@ -20,12 +20,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Verifications, open transactions and transactional IDs. They can be neither packed nor forgotten,
+ * Verifications, open transactions and transactional IDs. They can be neither packed nor moved,
  * and they can grow after their producers have been admitted.
  */
 class TransactionsTest extends Simulation {
     private static final Sender LEAK = Sender.of("leak", 1);
     private static final Sender NEIGHBOUR = Sender.of("neighbour", 1);
+
+    /** A request may then take longer than the time after which a verification counts as idle. */
+    private static final Map<String, String> SLOW_REQUESTS = Map.of("request.timeout.ms", Long.toString(WINDOW));
 
     private final List<FakeLog> wide = topic("wide", 4);
 
@@ -62,7 +65,7 @@ class TransactionsTest extends Simulation {
         assertTrue(broker.refused() > 0);
         assertTrue(transact("neighbour", wide.subList(0, 1)));
         assertTrue(broker.stateBytes() < 2.5 * BUDGET_BYTES, broker.transactionBytes() + " bytes");
-        assertEquals(0, probe.forgetter().entries());
+        assertEquals(0, broker.missing());
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak (100 %"));
     }
 
@@ -85,8 +88,16 @@ class TransactionsTest extends Simulation {
     }
 
     @Test
+    void a_flood_of_verifications_keeps_only_the_recent_ones() {
+        FakeLog log = wide.get(0);
+        run(2 * HOUR, second -> atRate(second, 2 * UNPACKED, () -> verify(log, newProducerId())));
+        assertTrue(peakBytes < 2 * BUDGET_BYTES, "peak " + peakBytes);
+        assertTrue(log.verifications() >= 2 * UNPACKED, "those of the last 15 minutes stay");
+    }
+
+    @Test
     void an_old_verification_stays_while_a_request_uses_it_again() {
-        change(settings(Map.of("producer.id.quota.min.idle.ms", "1000")));
+        change(settings(SLOW_REQUESTS));
         FakeLog log = wide.get(0);
         verify(log, 1);
         verify(log, 2);
@@ -94,20 +105,19 @@ class TransactionsTest extends Simulation {
 
         verify(log, 1);
         machine.transactionalIds = 2 * BUDGET;
-        // Kafka gives the coordinator 30 seconds to answer.
-        idle(45 * SECOND);
+        idle(3 * WINDOW / 2);
         assertEquals(List.of(1L), List.copyOf(log.verifications.keySet()));
 
-        idle(MINUTE);
+        idle(WINDOW);
         assertEquals(0, probe.usage().current(Kind.TRANSACTIONS));
     }
 
     @Test
-    void a_new_verification_outlasts_its_request_however_short_the_idle_time() {
-        change(settings(Map.of("producer.id.quota.min.idle.ms", "1000")));
+    void a_new_verification_outlasts_its_request_however_long_that_may_take() {
+        change(settings(SLOW_REQUESTS));
         machine.transactionalIds = 2 * BUDGET;
         verify(wide.get(0), 1);
-        idle(45 * SECOND);
+        idle(3 * WINDOW / 2);
         assertEquals(1, wide.get(0).verifications());
     }
 
@@ -149,7 +159,7 @@ class TransactionsTest extends Simulation {
         assertTrue(begin(NEIGHBOUR, producerId, wide.get(2)));
 
         List<UserBytes> shares =
-                probe.ledger().bytesByUser(Kind.TRANSACTIONS, probe.planner().policy(), machine.nowMs);
+                probe.ledger().bytesByUser(Kind.TRANSACTIONS, probe.planner().latest(), machine.nowMs);
         assertEquals(new UserBytes("neighbour", 3L * ObjectSizes.HERE.openTransaction()), shares.get(1));
     }
 
@@ -180,16 +190,14 @@ class TransactionsTest extends Simulation {
 
     /** The request may be one that Kafka denies. */
     @Test
-    void partitions_that_a_request_only_names_cost_no_entry_and_limit_nobody() {
+    void partitions_that_a_request_only_names_limit_nobody() {
         FakeLog table = log("table");
-        table.isCompacted = true;
         fill(table, 0, 3 * BUDGET / 2);
         idle(MINUTE);
 
         name(25_000_000);
         fill(table, 2 * BUDGET, BUDGET / 4);
         assertEquals(List.of(), probe.planner().current().rateLimitedKinds());
-        assertEquals(0, probe.forgetter().entries());
     }
 
     @Test
@@ -214,17 +222,5 @@ class TransactionsTest extends Simulation {
             broker.advance(10);
             assertEquals(machine.partitionBytes, probe.usage().current(Kind.TRANSACTIONS));
         }
-    }
-
-    /** A broker that has just started leads one partition, which a client may have filled alone. */
-    @Test
-    void a_guess_about_a_failover_costs_no_entry() {
-        topic(Coordinator.TOPIC, 50);
-        FakeLog table = log("table");
-        table.isCompacted = true;
-        fill(table, 0, 3 * BUDGET / 2);
-        machine.transactionalIds = BUDGET / 4;
-        idle(HOUR);
-        assertEquals(0, probe.forgetter().entries());
     }
 }

@@ -97,7 +97,7 @@ class DiskSpaceTest {
         assertTrue(lines.soFar().toString().contains("That snapshot stays empty"), lines.soFar()::toString);
 
         machine.freeBytes = () -> 2 * MB;
-        budget.events().opened(log.in(budget), log, () -> false);
+        log.open(budget);
         budget.snapshots().closing(log.in(budget));
         assertEquals(ENTRIES, Stored.load(snapshotOf(log)).size());
     }
@@ -119,7 +119,7 @@ class DiskSpaceTest {
     void a_recovery_beyond_the_stock_limit_goes_on_splitting_while_other_logs_load_their_entries_again()
             throws IOException {
         FakeLog other = new FakeLog("other");
-        budget.events().opened(other.in(budget), other, () -> false);
+        other.open(budget);
         other.producers().addPacked(Entries.nonTransactionalOnes(0, 3_000));
         other.in(budget).count();
         FakeLog log = recovering(10, 5_000);
@@ -185,7 +185,7 @@ class DiskSpaceTest {
         // They take 18 kB each.
         assertFalse(budget.snapshots().write(log.in(budget), snapshotOf(log), true));
         assertThrows(IOException.class, () -> probe.space().claim(disk, MB));
-        budget.events().opened(log.in(budget), log, () -> false);
+        log.open(budget);
         probe.space().claim(disk, MB);
     }
 

@@ -40,7 +40,7 @@ class DisksTest extends Simulation {
     void a_log_opens_although_its_directory_cannot_be_listed() throws IOException {
         FakeLog log = new FakeLog("orders");
         log.directory = Files.createFile(folder.resolve("orders-0"));
-        budget.events().opened(log.in(budget), log, () -> false);
+        log.open(budget);
         assertTrue(log.in(budget).isOpen());
         assertEquals(1, lines("Tollgate cannot shrink or delete its files").size());
     }

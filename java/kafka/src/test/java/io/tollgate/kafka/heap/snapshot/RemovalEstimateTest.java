@@ -56,7 +56,7 @@ class RemovalEstimateTest extends Simulation {
 
     /** @return the idle time of the youngest producer that Kafka's own snapshots lack */
     private long stop() throws IOException {
-        broker.close();
+        probe.stop();
         long minMs = Long.MAX_VALUE;
         for (FakeLog log : logs) {
             budget.events().closed(log.in(budget));
@@ -168,36 +168,37 @@ class RemovalEstimateTest extends Simulation {
         flooded.clear();
         idle(2 * MINUTE);
         assertEquals(RemovalEstimate.FORGETS_NOBODY, probe.removal().idleMs());
-        broker.close();
+        probe.stop();
         budget.snapshots().closing(quiet.in(budget));
         SplitSnapshot last = SplitSnapshot.open(quiet.directory.resolve("%020d.snapshot".formatted(UNPACKED)));
         assertFalse(last.isSplit());
         assertEquals(UNPACKED, last.entriesInSnapshot());
     }
 
-    /** Such a partition gets a new estimate only after several offset samples of its idle clock. */
+    /** Such a partition gets a new estimate only after several samples of its end offset. */
     @Test
     void the_estimate_does_not_grow_while_a_steady_flood_fills_a_large_partition() throws IOException {
-        int perSecond = 10_000;
+        int perSample = 10_000;
+        long sampleMs = probe.planner().policy().sampleIntervalMs();
         broker.close();
         SimulatedBroker large = new SimulatedBroker(
-                new FakeMachine(128 << 20, () -> 1),
-                settings(Map.of("producer.id.quota.min.idle.ms", "16000", "producer.id.quota.heap.share", "0.05")));
+                new FakeMachine(128 << 20, () -> 1), settings(Map.of("producer.id.quota.heap.share", "0.05")));
         FakeLog log = large.addPartition("flooded", 1).get(0);
         log.directory = Files.createDirectory(folder.resolve("flooded"));
         long maxSaidMs = 0;
-        for (int second = 0; second < 20; second++) {
-            for (int i = 0; i < perSecond; i++) {
+        for (int sample = 0; sample < 20; sample++) {
+            for (int i = 0; i < perSample; i++) {
                 large.append(log, large.newProducerId());
             }
-            large.advance(SECOND);
+            large.advance(sampleMs);
             maxSaidMs = Math.max(maxSaidMs, large.probe().removal().idleMs());
         }
-        large.close();
+        large.probe().stop();
         Path file = log.directory.resolve("%020d.snapshot".formatted(log.endOffset));
         large.budget.events().closed(log.in(large.budget));
         large.budget.snapshots().write(log.in(large.budget), file, false);
-        long trueMs = SECOND * (1 + SplitSnapshot.open(file).entriesInSnapshot() / perSecond);
+        large.close();
+        long trueMs = sampleMs * (1 + SplitSnapshot.open(file).entriesInSnapshot() / perSample);
         assertTrue(maxSaidMs <= trueMs && maxSaidMs >= trueMs / 5, "said " + maxSaidMs + " for " + trueMs);
     }
 
@@ -209,7 +210,7 @@ class RemovalEstimateTest extends Simulation {
         fill(onDisk("flooded"), 0, STOCK);
 
         machine.freeBytes = () -> 0;
-        broker.close();
+        probe.stop();
         budget.snapshots().closing(log.in(budget));
         assertTrue(whole.isSameAs(log.in(budget).folder().snapshotAt(STOCK)));
         assertEquals(

@@ -83,7 +83,7 @@ class SnapshotsTest {
     private void assertDiscarded(String why) {
         assertThrows(DamagedException.class, () -> start("enforce"));
         assertEquals(0, disk.log.entries());
-        assertEquals(0, probe().forgetter().entries());
+        assertEquals(0, budget.loads().lost());
         assertEquals(1, losses().size());
         assertTrue(losses().get(0).contains(why), losses().get(0));
     }
@@ -163,7 +163,7 @@ class SnapshotsTest {
         startWithRemoteTier();
         assertEquals(inSnapshot, disk.log.entries());
         assertTrue(disk.log.has(OPEN_ID));
-        assertEquals(ENTRIES - inSnapshot, probe().forgetter().entries());
+        assertEquals(ENTRIES - inSnapshot, budget.loads().lost());
     }
 
     @Test
@@ -247,8 +247,7 @@ class SnapshotsTest {
     }
 
     @Test
-    void mode_pack_evicts_only_at_startup_and_only_what_does_not_fit() throws IOException {
-        // A load keeps only the last batch of each, which is much smaller.
+    void a_truncation_and_a_startup_load_a_flood_of_any_size() throws IOException {
         int entries = 20 * Simulation.BUDGET;
         start("pack");
         disk.write(0, entries);
@@ -261,8 +260,8 @@ class SnapshotsTest {
         assertEquals(entries, disk.log.entries(), "after a truncation");
 
         start("pack");
-        double budgets = (double) probe().usage().packed() / Simulation.BUDGET_BYTES;
-        assertTrue(budgets > 2 && budgets < 2.75, budgets + " budgets");
+        assertEquals(entries, disk.log.entries());
+        assertTrue(probe().usedBytes() <= Simulation.BUDGET_BYTES, probe().usedBytes() + " bytes");
     }
 
     @Test

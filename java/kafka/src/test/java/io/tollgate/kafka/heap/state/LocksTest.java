@@ -27,16 +27,13 @@ class LocksTest {
 
     @Test
     void an_open_log_changes_only_under_its_lock() {
-        tracked.open(log, () -> false);
+        tracked.open(log, cause -> {});
         assertThrows(
                 AssertionError.class,
                 () -> tracked.addLoaded(List.of(), Entries.nonTransactionalOnes(0, 3), List.of()));
         assertEquals(0, log.entries());
         synchronized (log) {
-            assertEquals(
-                    3,
-                    tracked.addLoaded(List.of(), Entries.nonTransactionalOnes(0, 3), List.of())
-                            .entries());
+            assertEquals(3, tracked.addLoaded(List.of(), Entries.nonTransactionalOnes(0, 3), List.of()));
         }
     }
 
@@ -64,7 +61,7 @@ class LocksTest {
         log.append(1, 0);
         budget.events().added(tracked, 1);
         assertEquals(Limits.ENTRY_BYTES, probe.usage().all());
-        budget.events().opened(tracked, log, () -> false);
+        budget.events().opened(tracked, log, cause -> {});
         assertEquals(Limits.ENTRY_BYTES, probe.usage().all());
         budget.events().closed(tracked);
         budget.events().added(tracked, 1);
@@ -75,7 +72,7 @@ class LocksTest {
     void kafka_needs_the_lock_only_while_a_log_is_open() {
         LogEvents events = budget.events();
         events.added(tracked, 1);
-        events.opened(tracked, log, () -> false);
+        events.opened(tracked, log, cause -> {});
         assertThrows(AssertionError.class, () -> events.added(tracked, 2));
         tracked.willUnpack();
         assertEquals(1, probe.faults());

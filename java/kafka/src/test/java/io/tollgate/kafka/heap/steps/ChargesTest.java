@@ -30,7 +30,7 @@ class ChargesTest extends Simulation {
 
     /** Returns the bytes of this kind that count against the job's user now. */
     private long charged(Kind kind) {
-        return probe.ledger().bytesByUser(kind, probe.planner().policy(), machine.nowMs).stream()
+        return probe.ledger().bytesByUser(kind, probe.planner().latest(), machine.nowMs).stream()
                 .filter(user -> JOB.user().equals(user.user()))
                 .mapToLong(UserBytes::bytes)
                 .sum();
@@ -90,7 +90,7 @@ class ChargesTest extends Simulation {
         limitOpenTransactions();
         assertTrue(broker.begin(JOB, producerId, first));
         broker.commit(producerId, first);
-        run(2 * probe.planner().policy().windowMs(Kind.TRANSACTIONS), MINUTE, minute -> {});
+        run(2 * probe.planner().latest().windowMs(Kind.TRANSACTIONS), MINUTE, minute -> {});
         assertEquals(0, charged(Kind.TRANSACTIONS));
 
         assertTrue(broker.begin(JOB, producerId, first));
@@ -104,9 +104,10 @@ class ChargesTest extends Simulation {
             guard.admit(new Requester("gone-" + user, JOB.client(), 1, false), newProducerId(), 1, machine.nowMs);
         }
         assertTrue(probe.ledger().sharedAccountUses() > 0, "the ledger is not full");
-        run(2 * MIN_IDLE, MINUTE, minute -> {});
+        run(2 * WINDOW, MINUTE, minute -> {});
 
-        fill(log("followed"), 0, 2 * BUDGET);
+        machine.freeBytes = () -> 0;
+        fill(log("followed"), 0, BUDGET);
         run(5 * SECOND, second -> atRate(second, 20 * BUDGET, () -> produce("leak", 1, first)));
         assertTrue(broker.refused() > 0);
         for (int producer = 0; producer < 10; producer++) {

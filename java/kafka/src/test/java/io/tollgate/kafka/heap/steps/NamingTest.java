@@ -204,7 +204,7 @@ class NamingTest extends Simulation {
         machine.sensors.bytesEach = 1_000;
         assertNamesOnlyExport(until(REFUSES, second -> {
             start(100, BILLING, narrow);
-            for (int i = 0; i < 50; i++) {
+            for (int i = 0; i < 100; i++) {
                 start(1, EXPORT.withClientId("export-" + second + "-" + i), narrow);
             }
         }));

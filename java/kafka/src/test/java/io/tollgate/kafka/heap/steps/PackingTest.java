@@ -29,8 +29,8 @@ class PackingTest extends Simulation {
     void a_flood_is_packed_at_once_and_the_first_log_message_names_its_topic_and_its_client() {
         FakeLog quiet = log("quiet");
         fill(quiet, 0, 50);
-        run(MINUTE, second -> atRate(second, 12 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
-        assertEquals(50 + 8 * BUDGET / 10, stateInEntries(), 1);
+        run(MINUTE, second -> atRate(second, 7.5 * BUDGET, () -> assertTrue(produce("leak", 1, List.of(log)))));
+        assertEquals(50 + BUDGET / 2, stateInEntries(), 1);
         assertEquals(50, quiet.producers().unpackedCount());
         assertTrue(peakBytes < 1.15 * BUDGET_BYTES, "peak " + peakBytes);
         assertEquals(0, probe.steps().highest());
@@ -38,7 +38,7 @@ class PackingTest extends Simulation {
         String line = lines("Tollgate packs").get(0);
         assertTrue(line.contains("topic flooded") && line.matches(".*user leak \\(100 %; .*client.id \"app\".*"), line);
 
-        idle(MIN_IDLE + MINUTE);
+        idle(WINDOW + MINUTE);
         assertEquals(1, lines("Tollgate no longer packs").size());
     }
 

@@ -11,6 +11,7 @@ import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Requester;
+import io.tollgate.kafka.heap.policy.StoreState;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeMachine;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Who is refused from the refusal threshold on, and who never is. */
+/** Who is refused for pinned state or for a full disk, and who never is. */
 class RefusingTest extends Simulation {
     private final List<FakeLog> flooded = topic("flooded", 4);
     private final List<FakeLog> one = flooded.subList(0, 1);
@@ -38,31 +39,34 @@ class RefusingTest extends Simulation {
         }
     }
 
-    private void assertNoLastResort() {
-        assertEquals(0, probe.forgetter().early());
-        assertTrue(shortestIdleMs >= MIN_IDLE, "idle for " + shortestIdleMs);
-        assertTrue(peakBytes >= 2 * BUDGET_BYTES, "peak " + peakBytes + " bytes");
-        assertTrue(peak < 2.5 * BUDGET, "peak " + peak);
+    private void fillDisk() {
+        machine.freeBytes = () -> 0;
+    }
+
+    private void assertRefusalsSuffice() {
+        assertTrue(broker.refused() > 0, "nobody was refused");
+        assertFalse(broker.isOffline());
+        assertEquals(0, broker.missing());
+        assertTrue(peakBytes < 2.5 * BUDGET_BYTES, "peak " + peakBytes + " bytes");
     }
 
     @Test
     void hours_of_a_fast_flood_are_refused_and_its_neighbours_pass() {
-        long[] passed = {0};
+        fillDisk();
         run(3 * HOUR, second -> {
-            atRate(second, 3 * BUDGET, () -> passed[0] += produce("shared", 1, flooded) ? 4 : 0);
+            atRate(second, 3 * BUDGET, () -> produce("shared", 1, flooded));
             neighbourStartsAProducer(second, "shared");
             neighbourStartsAProducer(second, "other");
         });
-        assertNoLastResort();
-        assertTrue(passed[0] > BUDGET * (3 * HOUR / MIN_IDLE), "it gets what the heap bears: " + passed[0]);
-        assertEquals(4, lines("").size(), lines("").toString());
+        assertRefusalsSuffice();
         assertEquals(1, lines("Tollgate shortens throttling").size());
-        assertEquals(1, lines("Tollgate expects to refuse").size());
+        assertEquals(1, lines("Tollgate refuses new producers").size());
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user shared (100 %"));
 
+        machine.freeBytes = () -> Long.MAX_VALUE;
         idle(MINUTE);
         assertTrue(produce("shared", 1, flooded), "one producer of the corrected client");
-        idle(2 * MIN_IDLE + 2 * MINUTE);
+        idle(2 * WINDOW + 2 * MINUTE);
         assertEquals(1, lines("Tollgate no longer refuses new producers").size());
         assertEquals(0, probe.steps().highest());
     }
@@ -71,31 +75,39 @@ class RefusingTest extends Simulation {
     @ValueSource(ints = {2, 150, 1_000})
     void neighbours_pass_beside_many_users_that_flood(int users) {
         run(30 * MINUTE, second -> {
+            // By then even each of a thousand users has added more than the neighbour will.
+            if (second == 300) {
+                fillDisk();
+            }
             atRate(second, 6 * BUDGET, () -> produce("user-" + random.nextInt(users), 1, one));
             neighbourStartsAProducer(second, "neighbour");
         });
-        assertNoLastResort();
+        assertRefusalsSuffice();
     }
 
     @ParameterizedTest
     @ValueSource(ints = {3_000, Integer.MAX_VALUE})
     void a_user_that_floods_from_many_addresses_leaves_headroom_for_other_users(int addresses) {
+        fillDisk();
         run(30 * MINUTE, second -> {
             atRate(second, 4 * BUDGET, () -> produce("pods", random.nextInt(addresses), one));
-            atRate(second, BUDGET / 100.0, () -> assertTrue(produce("busy neighbour", 1, one)));
+            // A pool has a tenth of the budget, and refills only when Kafka expires the entries.
+            atRate(second, BUDGET / 200.0, () -> assertTrue(produce("busy neighbour", 1, one)));
         });
-        assertNoLastResort();
+        assertRefusalsSuffice();
         assertEquals(addresses > Ledger.ACCOUNTS, probe.ledger().sharedAccountUses() > 0);
     }
 
     @Test
-    void users_that_flood_one_after_the_other_do_not_reach_the_last_resort() {
+    void users_that_flood_one_after_the_other_do_not_reach_the_ceiling() {
+        fillDisk();
         run(HOUR, second -> atRate(second, 20 * BUDGET, () -> produce("user-" + second / 10, 1, one)));
-        assertNoLastResort();
+        assertRefusalsSuffice();
     }
 
     @Test
-    void a_flood_beside_many_active_producers_does_not_reach_the_last_resort() {
+    void a_flood_beside_many_active_producers_does_not_reach_the_ceiling() {
+        fillDisk();
         run(50 * MINUTE, second -> {
             for (long id = second % 600; id < 19 * BUDGET / 10; id += 600) {
                 write(flooded.get((int) id % 4), id);
@@ -105,11 +117,12 @@ class RefusingTest extends Simulation {
                 neighbourStartsAProducer(second, "neighbour");
             }
         });
-        assertNoLastResort();
+        assertRefusalsSuffice();
     }
 
     @Test
     void a_user_answers_for_what_its_producers_add_once_they_are_known() {
+        fillDisk();
         List<FakeLog> wide = topic("wide", 50);
         Queue<Long> spreading = new ArrayDeque<>();
         run(HOUR, second -> {
@@ -122,37 +135,39 @@ class RefusingTest extends Simulation {
                 spreading.add(newProducerId() - 1);
             }
         });
-        assertNoLastResort();
+        assertRefusalsSuffice();
     }
 
     @Test
     void a_light_client_is_neither_refused_nor_blamed_for_state_from_other_leaders() {
+        fillDisk();
         FakeLog followed = log("followed");
         followed.replicas = 0;
         run(HOUR, second -> {
-            atRate(second, 5 * BUDGET, () -> write(followed, newProducerId()));
-            atRate(second, 0.08 * BUDGET, () -> assertTrue(produce("busy", 1, one)));
+            atRate(second, 0.5 * BUDGET, () -> write(followed, newProducerId()));
+            atRate(second, 0.003 * BUDGET, () -> assertTrue(produce("busy", 1, one)));
         });
-        String line = lines("Tollgate forgets active producers").get(0);
+        String line = lines("Tollgate packs producers").get(0);
         assertTrue(line.contains("topic followed") && line.contains("other leaders"), line);
         assertFalse(line.contains("user busy"), line);
     }
 
     @Test
-    void a_flood_after_startup_is_refused_before_a_loaded_entry_is_evicted() {
+    void a_flood_after_startup_is_refused_before_the_ceiling() {
+        fillDisk();
         fill(flooded.get(3), 0, 22 * BUDGET / 10);
         run(HOUR, second -> {
             atRate(second, 0.8 * BUDGET, () -> produce("leak", 1, one));
             neighbourStartsAProducer(second, "neighbour");
         });
-        assertNoLastResort();
+        assertRefusalsSuffice();
     }
 
     @Test
     void a_nearly_full_heap_brings_refusals_earlier_but_not_below_the_budget() {
         machine.liveBytes = FakeMachine.HEAP_BYTES * 86 / 100;
         run(HOUR, second -> {
-            atRate(second, 3 * BUDGET, () -> assertTrue(produce("leak", 1, one) || stateInEntries() >= BUDGET));
+            assertTrue(newTransactionalId("leak") || broker.stateBytes() >= BUDGET_BYTES);
             neighbourStartsAProducer(second, "neighbour");
         });
         assertEquals(1, lines("Tollgate refuses new producers").size());
@@ -163,37 +178,14 @@ class RefusingTest extends Simulation {
     void an_old_reading_of_a_full_heap_refuses_nobody() {
         long full = FakeMachine.HEAP_BYTES * 95 / 100;
         machine.staleReading = new Jvm.Reading(full, full, FakeMachine.HEAP_BYTES);
-        run(10 * MINUTE, second -> atRate(second, 2.8 * BUDGET, () -> assertTrue(produce("busy", 1, one))));
+        run(25 * MINUTE, second -> assertTrue(newTransactionalId("busy")));
+        assertTrue(peak > 1.5 * BUDGET, "peak " + peak);
     }
 
     @Test
-    void a_transactional_producer_is_refused_only_after_all_idle_entries_are_evicted() {
-        FakeLog table = log("table");
-        table.isCompacted = true;
-        fill(table, 0, BUDGET / 2);
-        idle(HOUR);
-        long[] refused = {0};
-        run(
-                HOUR,
-                second -> atRate(second, 4 * BUDGET, () -> {
-                    if (!transact("flink", one)) {
-                        assertEquals(1, table.producers().packed().count(), "only the newest entry stays");
-                        refused[0]++;
-                    }
-                }));
-        assertTrue(refused[0] > 0);
-        assertNoLastResort();
-    }
-
-    @Test
-    void a_flood_without_transactions_is_refused_before_a_compacted_topic_loses_an_entry() {
-        FakeLog table = log("table");
-        table.isCompacted = true;
-        fill(table, 0, BUDGET / 2);
-        idle(HOUR);
-        run(HOUR, second -> atRate(second, 4 * BUDGET, () -> produce("leak", 1, one)));
-        assertEquals(BUDGET / 2, table.entries());
-        assertNoLastResort();
+    void a_flood_of_producers_that_commit_their_transactions_is_not_refused() {
+        run(HOUR, second -> atRate(second, 2 * BUDGET, () -> assertTrue(transact("flink", one))));
+        assertEquals(8 * BUDGET, stateInEntries(), 1);
     }
 
     @Test
@@ -206,13 +198,13 @@ class RefusingTest extends Simulation {
             neighbourStartsAProducer(second, "neighbour");
         });
         assertTrue(transact("neighbour", one));
-        assertEquals(0, probe.forgetter().entries());
+        assertEquals(0, broker.missing());
         assertTrue(peakBytes < 2.5 * BUDGET_BYTES, "peak " + peakBytes);
         assertTrue(lines("Tollgate refuses new producers").get(0).contains("user leak"));
     }
 
     @Test
-    void a_slow_flood_of_transactional_ids_is_refused_too_because_none_can_be_evicted() {
+    void a_slow_flood_of_transactional_ids_is_refused_too_because_none_can_leave_the_heap() {
         run(6 * DAY, MINUTE, minute -> {
             assertTrue(newTransactionalId("leak") || broker.stateBytes() >= 2 * BUDGET_BYTES);
             if (minute % (24 * 60) == 0) {
@@ -220,7 +212,7 @@ class RefusingTest extends Simulation {
             }
             neighbourStartsAProducer(60 * minute, "neighbour");
         });
-        assertEquals(0, probe.forgetter().entries());
+        assertEquals(0, broker.missing());
         assertTrue(peak >= 2 * BUDGET && peak < 2.5 * BUDGET, "peak " + peak);
         String line = lines("Tollgate refuses new producers").get(0);
         assertTrue(line.contains("transactional IDs") && line.contains("user leak"), line);
@@ -236,22 +228,16 @@ class RefusingTest extends Simulation {
             neighbourStartsAProducer(60 * minute, "neighbour");
         });
         assertTrue(broker.refused() > 0);
-        assertEquals(0, probe.forgetter().entries());
+        assertEquals(0, broker.missing());
         assertTrue(peakBytes < 2.5 * BUDGET_BYTES, "peak " + peakBytes);
     }
 
     @Test
-    void a_slow_flood_on_top_of_many_transactional_ids_is_evicted_and_only_a_fast_one_refused() {
+    void a_flood_of_entries_on_top_of_many_transactional_ids_is_not_refused() {
         machine.transactionalIds = 3 * BUDGET / 2;
-        run(3 * HOUR, second -> atRate(second, 0.25 * BUDGET, () -> assertTrue(produce("leak", 1, one))));
-        assertTrue(probe.forgetter().entries() > 2 * BUDGET);
-
-        run(HOUR, second -> {
-            atRate(second, 3 * BUDGET, () -> produce("leak", 1, one));
-            neighbourStartsAProducer(second, "neighbour");
-        });
-        assertTrue(broker.refused() > 0);
-        assertNoLastResort();
+        run(HOUR, second -> atRate(second, 2 * BUDGET, () -> assertTrue(produce("leak", 1, one))));
+        assertEquals(0, broker.missing());
+        assertTrue(peakBytes < 2.1 * BUDGET_BYTES, "peak " + peakBytes);
     }
 
     @Test
@@ -262,13 +248,13 @@ class RefusingTest extends Simulation {
         Ledger ledger = new Ledger();
         for (Kind kind : List.of(Kind.TRANSACTIONS, Kind.PACKED)) {
             Amounts state = kind == Kind.PACKED ? entries : both;
-            Plan plan = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 1, false, false));
+            Plan plan = Plan.of(policy, new UsageSnapshot(state, state, 0, StoreState.BLOCKED, 0, 1, false));
             for (int user = 0; user < 1_000; user++) {
                 Requester who = new Requester(kind + "-" + user, null, 1, false);
                 ledger.charge(who, null, Amounts.NONE.plus(kind, 400), plan, 0);
             }
         }
-        Plan plan = Plan.of(policy, new UsageSnapshot(both, both, 0, 0, 1, false, false));
+        Plan plan = Plan.of(policy, new UsageSnapshot(both, both, 0, StoreState.BLOCKED, 0, 1, false));
         Requester neighbour = new Requester("neighbour", null, 1, false);
         assertEquals(0, ledger.waitMs(neighbour, Amounts.NONE.plus(Kind.PACKED, 39), plan, 0));
     }
@@ -278,12 +264,12 @@ class RefusingTest extends Simulation {
         Policy policy = probe.planner().policy();
         Amounts state = Amounts.NONE.plus(Kind.PACKED, 2 * BUDGET_BYTES);
         Amounts entry = Amounts.NONE.plus(Kind.PACKED, 39);
-        Plan oneReplica = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 1, false, false));
+        Plan oneReplica = Plan.of(policy, new UsageSnapshot(state, state, 0, StoreState.BLOCKED, 0, 1, false));
         Ledger ledger = new Ledger();
         for (int n = 0; n < 10_000; n++) {
             ledger.charge(new Requester("user-" + n / 1_000, null, 1, false), null, entry, oneReplica, 0);
         }
-        Plan threeReplicas = Plan.of(policy, new UsageSnapshot(state, state, 0, 0, 3, false, false));
+        Plan threeReplicas = Plan.of(policy, new UsageSnapshot(state, state, 0, StoreState.BLOCKED, 0, 3, false));
         assertEquals(0, ledger.waitMs(new Requester("neighbour", null, 1, false), entry, threeReplicas, 0));
     }
 
@@ -299,12 +285,13 @@ class RefusingTest extends Simulation {
 
     @Test
     void a_flood_of_entries_refuses_no_transactional_id_of_another_user() {
+        fillDisk();
         machine.transactionalIds = BUDGET / 2;
         run(HOUR, second -> {
             atRate(second, 3 * BUDGET, () -> produce("leak", 1, one));
             atRate(second, BUDGET / 220.0, () -> assertTrue(newTransactionalId("flink")));
         });
         assertEquals(1, lines("Tollgate refuses new producers").size());
-        assertNoLastResort();
+        assertRefusalsSuffice();
     }
 }

@@ -59,15 +59,17 @@ class SensorsTest extends Simulation {
     }
 
     @Test
-    void a_faster_flood_is_refused_and_those_who_add_no_sensor_pass() {
+    void active_sensors_are_refused_from_the_refusal_threshold_and_those_who_add_no_sensor_pass() {
+        // Beyond the stock limit, the entries can move, so that only sensors are limited.
+        fill(log("other"), 0, STOCK);
         long[] refused = {0};
         run(2 * MINUTE, second -> {
-            refused[0] += flood(SENSORS / 8);
+            refused[0] += flood(SENSORS / 4);
             assertTrue(produceAs("leak", "one name"));
             assertTrue(second % 10 > 0 || produceAs("neighbour", "job-" + second));
         });
         assertTrue(refused[0] > 0);
-        assertTrue(maxSensors < 0.75 * SENSORS, maxSensors + " sensors");
+        assertTrue(maxSensors > 1.9 * SENSORS && maxSensors < 2.5 * SENSORS, maxSensors + " sensors");
         String line = lines("Tollgate refuses new producers").get(0);
         assertTrue(line.contains("sensors of client quotas") && line.contains("user leak"), line);
     }
@@ -83,7 +85,7 @@ class SensorsTest extends Simulation {
     @Test
     void mode_pack_removes_the_idle_ones_and_refuses_nobody() {
         change(settings(Map.of("producer.id.quota.mode", "pack")));
-        run(2 * MINUTE, second -> assertEquals(0, flood(SENSORS / 8)));
+        run(2 * MINUTE, second -> assertEquals(0, flood(SENSORS / 4)));
         idle(MINUTE);
         assertTrue(machine.sensors.count() <= SENSORS / 4, machine.sensors.count() + " sensors");
         assertEquals(

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Whom the warnings about packing, forgetting and refusing name. */
+/** Whom the warnings about packing, moving and refusing name. */
 class StepMessagesTest {
     private static final Plan PLAN = Plan.of(Policy.OFF, new Usage().snapshot());
     private final Ledger ledger = new Ledger();
@@ -34,7 +34,7 @@ class StepMessagesTest {
 
     private String culprits() {
         return StepMessages.culprits(
-                ledger.bytesByUser(Kind.PACKED, PLAN.policy(), 0),
+                ledger.bytesByUser(Kind.PACKED, PLAN, 0),
                 0,
                 user -> user == TopClients.ALL_USERS ? "clients of all" : "clients of " + user);
     }
@@ -47,8 +47,7 @@ class StepMessagesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"enforce, Only packing and forgetting go on", "pack, Only packing goes on", "observe, Nothing is packed"
-    })
+    @CsvSource({"enforce, Only packing goes on", "pack, Only packing goes on", "observe, Nothing is packed"})
     void the_message_without_the_engine_promises_only_what_the_mode_does(String mode, String promise) {
         Policy policy = Simulation.policy(Simulation.settings(Map.of("producer.id.quota.mode", mode)), 1 << 30, 0);
         assertEquals(promise, StepMessages.withoutEngine(policy.allowed(), "").split(" \\(")[0]);

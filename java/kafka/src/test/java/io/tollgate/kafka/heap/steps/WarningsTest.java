@@ -20,9 +20,8 @@ class WarningsTest extends Simulation {
     private static final Map<String, String> RISKS = Map.of(
             "Tollgate packs", "loses nothing",
             "Tollgate expires", "metrics",
-            "Tollgate forgets", "duplicate",
+            "Tollgate moves", "Nothing is lost",
             "Tollgate refuses new", "can fail",
-            "Tollgate expects to forget", "duplicate",
             "Tollgate expects to refuse", "can fail",
             "Tollgate expects that", "would",
             "Tollgate in mode", "fill the heap");
@@ -32,15 +31,16 @@ class WarningsTest extends Simulation {
 
     enum Leak {
         PRODUCERS(2.2 * BUDGET, "reuse one producer"),
+        FULL_DISK(2.2 * BUDGET, "reuse one producer"),
         TRANSACTIONS(0.3 * BUDGET, "commit or abort"),
         IDS(0.3 * BUDGET, "reuse its transactional IDs"),
-        CLIENT_IDS(4 * BUDGET, "one client.id");
+        CLIENT_IDS(8 * BUDGET, "one client.id");
 
-        private final double inMinIdle;
+        private final double inWindow;
         private final String fix;
 
-        Leak(double inMinIdle, String fix) {
-            this.inMinIdle = inMinIdle;
+        Leak(double inWindow, String fix) {
+            this.inWindow = inWindow;
             this.fix = fix;
         }
     }
@@ -52,7 +52,7 @@ class WarningsTest extends Simulation {
                 Sender.of("shop-" + id % 2, (int) (id % 101)).withClientId(APPLICATIONS.get((int) (id % 5)) + "-" + id);
         List<FakeLog> partition = List.of(topics.get((int) (id % 3)));
         switch (leak) {
-            case PRODUCERS, CLIENT_IDS -> broker.produce(sender, id, partition);
+            case PRODUCERS, FULL_DISK, CLIENT_IDS -> broker.produce(sender, id, partition);
             case TRANSACTIONS -> broker.begin(sender, id, partition);
             case IDS -> broker.init(sender, id);
         }
@@ -60,8 +60,10 @@ class WarningsTest extends Simulation {
 
     @ParameterizedTest
     @CsvSource({
-        "PRODUCERS, enforce, Tollgate forgets idle",
-        "PRODUCERS, pack, Tollgate in mode pack would forget active",
+        "PRODUCERS, enforce, Tollgate moves",
+        "PRODUCERS, pack, Tollgate moves",
+        "FULL_DISK, enforce, Tollgate refuses new",
+        "FULL_DISK, pack, Tollgate in mode pack would refuse",
         "PRODUCERS, observe, Tollgate in mode observe would pack",
         "TRANSACTIONS, enforce, Tollgate refuses new",
         "IDS, enforce, Tollgate refuses new",
@@ -71,9 +73,10 @@ class WarningsTest extends Simulation {
     void each_warning_on_the_way_fits_its_leak(Leak leak, String mode, String last) {
         change(settings(Map.of("producer.id.quota.mode", mode)));
         machine.sensors.bytesEach = leak == Leak.CLIENT_IDS ? 1_000 : 0;
+        machine.freeBytes = () -> leak == Leak.FULL_DISK ? 0 : Long.MAX_VALUE;
         for (int second = 0; lines(last).isEmpty(); second++) {
             assertTrue(second < 3_600, "no line begins with " + last);
-            atRate(second, leak.inMinIdle, () -> send(leak));
+            atRate(second, leak.inWindow, () -> send(leak));
             broker.advance(SECOND);
         }
         for (String line : lines("Tollgate ")) {
@@ -87,7 +90,7 @@ class WarningsTest extends Simulation {
     void a_follower_points_to_the_leaders() {
         fill(topics.get(0), 0, 3 * BUDGET);
         idle(MINUTE);
-        assertWarns(lines("Tollgate forgets active").get(0), "payment-events-0", "other leaders", "the same heap");
+        assertWarns(lines("Tollgate moves").get(0), "payment-events-0", "other leaders");
     }
 
     @Test
@@ -100,7 +103,8 @@ class WarningsTest extends Simulation {
 
     @Test
     void the_end_of_packing_is_no_all_clear() {
-        fill(topics.get(0), 0, BUDGET * 96 / 100);
+        machine.transactionalIds = 2 * BUDGET * 94 / 100;
+        fill(topics.get(0), 0, UNPACKED / 4);
         idle(HOUR);
         String line = lines("Tollgate no longer packs").get(0);
         assertTrue(line.matches(".* at 9\\d % of its limit"), line);
@@ -125,6 +129,7 @@ class WarningsTest extends Simulation {
 
     @Test
     void a_single_refusal_is_in_the_singular() {
+        machine.freeBytes = () -> 0;
         List<FakeLog> flooded = topic("flooded", 4);
         for (int producers = 0; produce("leak", 1, flooded); producers++) {
             assertTrue(producers < BUDGET, "nobody is refused");
