@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The gauge rises evenly with state that cannot leave the heap, and is full when refusals begin. */
+/** The gauge rises evenly with pinned state, and is full when refusals begin. */
 class GaugeTest extends Simulation {
     private static final Sender LEAK = Sender.of("leak", 1).withClientId("export");
 

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 
 /** One of Kafka's {@code log.dirs} for {@link FakeLog}s: a real folder, which a test can break. */
 public final class FakeDisk implements AutoCloseable {
-    /** The disk of all logs that have no other. The store's files have no names, so none collide. */
+    /** The disk of all logs that have no other. The store's files need no names. */
     static final Path SHARED = newFolder();
 
     static {
@@ -36,8 +36,8 @@ public final class FakeDisk implements AutoCloseable {
     }
 
     /**
-     * Lets each new file fail, or work again. Open files stay readable. For a disk that is only full,
-     * set {@link FakeMachine#freeBytes}.
+     * Lets each new file fail, or work again. Open files stay readable. For a full disk, set
+     * {@link FakeMachine#freeBytes}.
      */
     public void setFailing(boolean isFailing) {
         Path target = isFailing ? hidden : root;

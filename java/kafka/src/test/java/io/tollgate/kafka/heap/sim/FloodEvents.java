@@ -12,7 +12,8 @@ import java.util.Random;
 
 /**
  * Applies the events of a {@link Scenario} to the broker: leader moves, failovers, restarts, new
- * replicas, changed settings and bad disks. It tells {@link FloodExcuses} of each event that excuses harm.
+ * replicas, changed settings and bad disks. It tells {@link FloodExcuses} of each event that
+ * excuses harm.
  */
 final class FloodEvents {
     /** A reassigned topic has leaked for this many windows. */

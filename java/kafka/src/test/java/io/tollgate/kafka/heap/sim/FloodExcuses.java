@@ -81,7 +81,7 @@ final class FloodExcuses {
         return (flooded.pinned() + (canMove ? 0 : flooded.packed())) * flooded.budgetBytes;
     }
 
-    /** Returns where the headroom begins, in budgets. Inherited transaction state can move that up. */
+    /** Returns where the headroom begins, in budgets. Inherited transactions can raise that. */
     double headroomBegins() {
         return Math.max(REFUSAL_THRESHOLD, inheritedTransactionBytes / flooded.budgetBytes);
     }

@@ -107,7 +107,7 @@ final class FloodedBroker implements AutoCloseable {
         return broker.stateBytes() / budgetBytes + sensors();
     }
 
-    /** Returns by how many budgets the entries and this transaction state exceed the stock limit. */
+    /** Returns the budgets by which entries and this transaction state exceed the stock limit. */
     double beyondStockLimit(long transactionBytes) {
         long entries = broker.logs.stream()
                 .mapToLong(log -> log.entries() - log.openTransactions())

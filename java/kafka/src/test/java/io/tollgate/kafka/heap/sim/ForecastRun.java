@@ -14,8 +14,9 @@ import java.util.Random;
 
 /**
  * One steady flood that a seed draws, over minutes or days. It either gets refused or levels off
- * before that. A flood of entries goes to disk, and so raises no alarm. The forecasts along the way are compared with what happens. {@link Weeks} has the
- * loads with a rhythm, and those that peak near a step.
+ * before that. A flood of entries goes to disk, and so raises no alarm. The forecasts along the
+ * way are compared with what happens. {@link Weeks} has the loads with a rhythm, and those that
+ * peak near a step.
  */
 final class ForecastRun implements AutoCloseable {
     private static final int STEPS = 300;
