@@ -299,7 +299,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         failure = cause;
     }
 
-    private void requireNoFailure() {
+    /** Throws the exception for Kafka if {@link #fail} was called. */
+    public void requireNoFailure() {
         if (failure != null) {
             throw owner.failed(failure);
         }

@@ -155,6 +155,8 @@ public final class Snapshots {
      * saved, the snapshot stays empty. Kafka takes that for corrupt, and replays from an older one.
      */
     private void writeInLoad(TrackedLog log, Path file, long maxEntries) throws IOException {
+        // A recovery drops this state next, and a failure at its last entry would go with it.
+        log.state().producers().requireNoFailure();
         disks.cleanNow(log);
         try {
             save(log, log.folder(), file, maxEntries, true);
@@ -183,6 +185,10 @@ public final class Snapshots {
                 folder.write(file, selection, (int) jvm.secret(), sync);
             }
         } catch (IOException | RuntimeException failure) {
+            if (log.hasFailed()) {
+                // A whole snapshot would have to read the same store.
+                throw failure;
+            }
             Closeable claim = claim(log, SplitSnapshot.bytesFor(entries.count()));
             try (claim) {
                 folder.writeWhole(file, entries, sync);
