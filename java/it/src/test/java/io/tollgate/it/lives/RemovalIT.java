@@ -35,8 +35,8 @@ class RemovalIT {
 
     private final BrokerBuilder builder = Guarded.broker("removal")
             .heapMb(128)
-            // The idle clock then moves each second.
-            .property("producer.id.quota.min.idle.ms", "16000")
+            // The agent then samples the times of writes each second.
+            .jvmArgument("-Dtollgate.test.window.ms=16000")
             .property("broker.heartbeat.interval.ms", "300")
             .property("producer.id.expiration.check.interval.ms", "500");
 
@@ -108,7 +108,6 @@ class RemovalIT {
     private void removeAgentAndCrash() throws Exception {
         broker.stop();
         builder.agent(null);
-        Files.deleteIfExists(broker.data().resolve(TOPIC + "-0/tollgate.idle"));
         start();
         broker.kill();
     }

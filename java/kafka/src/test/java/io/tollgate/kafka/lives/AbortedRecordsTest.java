@@ -22,8 +22,7 @@ class AbortedRecordsTest {
     private static final long HOUR_MS = 3_600_000;
     private static final Map<String, String> SETTINGS = Map.of(
             "log.cleaner.enable", "false",
-            "process.roles", "broker",
-            "producer.id.quota.min.idle.ms", "120000");
+            "process.roles", "broker");
 
     private final PrintStream standardError = System.err;
     private Broker broker;
@@ -44,7 +43,7 @@ class AbortedRecordsTest {
     }
 
     @Test
-    void a_transaction_opens_again_when_its_marker_is_truncated_after_forgetting_and_a_restart() throws Exception {
+    void a_transaction_opens_again_when_its_marker_is_truncated_after_a_flood_and_a_restart() throws Exception {
         Partition orders = broker.partitions.get(0);
         Partition flooded = broker.partitions.get(1);
         start();
@@ -59,7 +58,7 @@ class AbortedRecordsTest {
         }
         broker.replicate(flooded, flooded.clients.flood(5_000, 0), null);
         broker.tick();
-        assertTrue(orders.differsFor(8), "the flood has not reached the other partition");
+        assertTrue(flooded.guarded.storedEntries() > 0, "the flood has not reached the disk");
 
         broker.stop(null);
         broker.setClock(broker.nowMs() + 10 * HOUR_MS);

@@ -1,7 +1,6 @@
 package io.tollgate.kafka.lives;
 
 import java.util.Map;
-import java.util.Set;
 import java.util.function.LongSupplier;
 
 /** The agent, from one start of a broker to its end. Its threads run only when they are told to. */
@@ -21,14 +20,6 @@ public interface Agent {
         /** An earlier batch of its producer was refused, and has to come first. */
         NOT_NEXT
     }
-
-    /**
-     * The producers that it has forgotten or found expired.
-     *
-     * @param ids by partition
-     * @param maxPackedBytes of all logs, just before any of these was evicted
-     */
-    record Removed(Map<String, Set<Long>> ids, long maxPackedBytes) {}
 
     /** With ZooKeeper, a broker loads its logs before it takes requests. */
     void logsWillLoad(Map<String, String> settings);
@@ -52,10 +43,10 @@ public interface Agent {
     /** A minute passes, and each thread that has periodic work does it. */
     void tick();
 
-    /** Of its monotonic clock. */
-    long uptimeMs();
-
     void runBackground();
+
+    /** Whether {@link #runBackground} has anything to do. */
+    boolean hasBackgroundWork();
 
     /** Any thread may call it. */
     void packAll();
@@ -69,13 +60,14 @@ public interface Agent {
 
     long unpacks();
 
+    /** The heap that packed entries take, without the store's index. */
+    long movableBytes();
+
+    /** The heap that all but unpacked and movable entries take. */
+    long pinnedBytes();
+
+    /** The entries that it counts as forgotten. */
     long forgotten();
-
-    /** Those of the forgotten entries that were not idle. */
-    long forgottenEarly();
-
-    /** Since the last call. */
-    Removed takeRemoved();
 
     long faults();
 }

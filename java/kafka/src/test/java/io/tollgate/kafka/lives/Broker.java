@@ -9,6 +9,8 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
 
 /**
  * A broker and its stock twin. Both get the same events, and nothing else. After each step it
@@ -42,7 +44,6 @@ final class Broker {
 
     private final Twins twins;
     private final Losses losses;
-    private final Writes writes = new Writes();
     private final Random secrets;
     private volatile long nowMs = 1_800_000_000_000L;
     private int expirationMs = Log.DAY_MS;
@@ -56,6 +57,11 @@ final class Broker {
     /** Of the agent's latest run. */
     private Harm harm;
 
+    /** Whether the guarded twin's log directory has failed in this step. */
+    private boolean hasFailed;
+
+    private boolean mergesInNextStep;
+
     Broker(Twins twins, Random random, long heapBytes, boolean hasTransactions) throws Exception {
         this.twins = twins;
         this.secrets = new Random(random.nextLong());
@@ -63,7 +69,7 @@ final class Broker {
         for (String name : List.of("orders-0", "events-0")) {
             partitions.add(new Partition(name, new Clients(random, this::nowMs, hasTransactions), twins));
         }
-        losses = new Losses(twins, partitions);
+        losses = new Losses(twins);
         stockLimit = new StockLimitModel(twins, partitions, heapBytes);
         setClock(nowMs);
     }
@@ -111,8 +117,7 @@ final class Broker {
     /** The JVM starts with the agent. */
     void startAgent() throws Exception {
         agent = twins.agents.start(heapBytes, this::nowMs, secrets::nextLong, twins.guardedDisk::freeBytes);
-        harm = new Harm(agent, writes, this::nowMs, heapBytes, twins.excuses);
-        losses.agentStarts();
+        harm = new Harm(agent, heapBytes);
         agent.setStarting(true);
     }
 
@@ -123,7 +128,6 @@ final class Broker {
             tick();
         }
         agent.setStarting(false);
-        harm.endStartup();
     }
 
     /** With ZooKeeper, the agent gets the settings before the logs load, and joins after that. */
@@ -146,36 +150,34 @@ final class Broker {
 
     void tick() throws Exception {
         if (agent != null) {
-            long beforeMs = agent.uptimeMs();
-            agent.tick();
-            writes.pass(agent.uptimeMs() - beforeMs);
-            compare(List.of());
+            end(List.of(), act(null, agent::tick));
             long closedEntries = 0;
             for (Partition one : partitions) {
-                closedEntries += one.guarded.producerIdCount() - one.guarded.openTransactions();
+                closedEntries += one.guarded.entryCount() - one.guarded.openTransactions();
             }
-            harm.checkPacking(closedEntries);
+            harm.checkTick(closedEntries, twins.guardedDisk.isSound());
         }
     }
 
     /** Loads the logs, with the agent if one was started. */
-    void load(List<Partition> order, Crash crash) throws Exception {
+    void load(List<Partition> order, Crash planned) throws Exception {
         boolean hasPacked = Files.exists(twins.guardedDisk.root.resolve("tollgate.packed"));
         Log.Opener kafka = agent != null ? twins.guardedKafka : twins.stockKafka;
-        plan(crash);
         twins.guardedDisk.isLoading = true;
-        for (Partition one : order) {
-            if (agent == null && Disk.isInSwap(one.guardedFolder)) {
-                // Kafka deletes the files of the swapped segments, and no agent saves its own.
-                twins.guardedDisk.harmed.addAllIn(one.guardedFolder, Excuse.SWAP_WITHOUT_AGENT);
+        Crash crash = act(planned, () -> {
+            for (Partition one : order) {
+                if (agent == null && Disk.isInSwap(one.guardedFolder)) {
+                    // Kafka deletes the files of the swapped segments, and no agent saves its own.
+                    twins.guardedDisk.harmed.addAllIn(one.guardedFolder, Excuse.SWAP_WITHOUT_AGENT);
+                }
+                one.guarded = open(kafka, one);
             }
-            one.histories.willReplay();
-            writes.willReplay(one.name);
-            one.guarded = open(kafka, one);
-        }
-        follow(crash);
+        });
         for (Partition one : order) {
             one.stock = twins.stockKafka.open(one.stockFolder, this::nowMs, wasClean, one.checkpoint, expirationMs);
+        }
+        if (hasFailed) {
+            end(partitions, crash);
         }
         electLeaders();
         if (agent != null && hasPacked && agent.usedBytes() > heapBytes + OPEN_TRANSACTIONS_BYTES) {
@@ -211,25 +213,29 @@ final class Broker {
 
     private void endIfStockFailsAlike(
             InvocationTargetException ofGuarded, String knownError, Excuse excuse, Action onStock) throws Exception {
+        if (!ofGuarded.getCause().toString().contains(knownError)) {
+            return;
+        }
         try {
             onStock.run();
         } catch (InvocationTargetException ofStock) {
             String why = ofStock.getCause()
                     .toString()
                     .replace(twins.stockDisk.root.toString(), twins.guardedDisk.root.toString());
-            if (why.contains(knownError) && why.equals(ofGuarded.getCause().toString())) {
+            if (why.equals(ofGuarded.getCause().toString())) {
                 twins.excuses.use(excuse);
                 throw new BothFail();
             }
         }
     }
 
-    /** @param crash null, or one that comes within the step */
-    void step(Partition partition, Step step, Crash crash) throws Exception {
+    /** @param planned null, or a crash that comes within the step */
+    void step(Partition partition, Step step, Crash planned) throws Exception {
         long recoveryPoint = partition.guarded.checkpoint().recoveryPoint();
-        plan(crash);
+        Action onGuarded = () -> step.on(partition.guarded);
+        Crash crash;
         try {
-            step.on(partition.guarded);
+            crash = act(planned, mergesInNextStep ? duringMerge(onGuarded) : onGuarded);
         } catch (InvocationTargetException ofGuarded) {
             endIfStockFailsAlike(ofGuarded, "for log segment", Excuse.NEITHER_COMPACTS, () -> step.on(partition.stock));
             throw ofGuarded;
@@ -239,9 +245,36 @@ final class Broker {
             Log.Checkpoint after = partition.guarded.checkpoint();
             checkSynced(partition, Math.max(recoveryPoint, after.startOffset()), after.recoveryPoint());
         }
-        follow(crash);
         step.on(partition.stock);
         end(List.of(partition), crash);
+    }
+
+    /**
+     * The next {@link #step} comes while the agent's file thread merges runs, if a merge is due.
+     */
+    void mergeInNextStep() {
+        mergesInNextStep = agent != null;
+    }
+
+    /** A merge holds no lock while it writes, so one thread can stand for both. */
+    private Action duringMerge(Action action) {
+        mergesInNextStep = false;
+        FutureTask<Void> once = new FutureTask<>(() -> {
+            action.run();
+            return null;
+        });
+        return () -> {
+            twins.guardedDisk.beforeScratchWrite = once;
+            agent.runBackground();
+            twins.guardedDisk.beforeScratchWrite = null;
+            twins.saw("step during a merge", once.isDone() ? 1 : 0);
+            once.run();
+            try {
+                once.get();
+            } catch (ExecutionException e) {
+                throw e.getCause() instanceof Exception cause ? cause : e;
+            }
+        };
     }
 
     /** No recovery writes the snapshots again that the recovery point has passed. */
@@ -262,13 +295,19 @@ final class Broker {
     }
 
     /** The agent's thread for its files. */
-    void cleanFiles(Crash crash) throws Exception {
-        plan(crash);
-        if (agent != null) {
-            agent.runBackground();
-        }
-        follow(crash);
+    void cleanFiles(Crash planned) throws Exception {
+        int runsBefore = countRuns();
+        Crash crash = act(planned, agent != null ? agent::runBackground : () -> {});
+        twins.saw("merge of runs", countRuns() < runsBefore ? 1 : 0);
         end(List.of(), crash);
+    }
+
+    private int countRuns() throws Exception {
+        int runs = 0;
+        for (Partition one : partitions) {
+            runs += one.guarded.runs();
+        }
+        return runs;
     }
 
     /**
@@ -278,26 +317,36 @@ final class Broker {
      * @return the answer of both, or that of the guard. Neither log gets a batch that it refuses
      */
     String request(Partition partition, RawBatch batch, short transactionVersion) throws Exception {
-        // The coordinator writes the markers.
-        Answer ofGuard = agent == null || batch.isMarker() ? Answer.PASSES : agent.produce(partition.guarded, batch);
+        Answer ofGuard = showGuard(partition, batch);
         if (ofGuard != Answer.PASSES) {
             compare(List.of());
             harm.checkRefusal(ofGuard, partition.name, batch.producerId());
             return ofGuard + " by the guard";
         }
-        twins.saw("request beyond the heap in mode pack", agent != null && harm.isSparing() ? 1 : 0);
+        twins.saw("request that only mode pack spares", agent != null && harm.isSparing() ? 1 : 0);
         partition.willWrite(List.of(batch));
         boolean isFetched = twins.excuses.useIf(partition.differsFor(batch.producerId()), Excuse.FETCHED_REQUEST);
         twins.saw("excused request", isFetched ? 1 : 0);
         List<String> answers = new ArrayList<>();
-        for (Log log : List.of(partition.guarded, partition.stock)) {
-            answers.add(
-                    isFetched ? log.appendAsFollower(List.of(batch)) : log.appendAsLeader(batch, transactionVersion));
+        Step append = log -> answers.add(
+                isFetched ? log.appendAsFollower(List.of(batch)) : log.appendAsLeader(batch, transactionVersion));
+        Crash crash = act(null, () -> append.on(partition.guarded));
+        append.on(partition.stock);
+        // The guarded twin gives no answer if it throws for its failed directory.
+        partition.assertSame("answer to " + batch, answers.get(answers.size() - 1), answers.get(0));
+        end(List.of(), crash);
+        return answers.get(0);
+    }
+
+    private Answer showGuard(Partition partition, RawBatch batch) throws Exception {
+        // The coordinator writes the markers.
+        if (agent == null || batch.isMarker()) {
+            return Answer.PASSES;
         }
-        partition.assertSame("answer to " + batch, answers.get(1), answers.get(0));
-        compare(List.of());
-        if (answers.get(0).startsWith("stored")) {
-            writes.stored(partition.name, List.of(batch), nowMs);
+        List<Answer> answers = new ArrayList<>();
+        Crash crash = act(null, () -> answers.add(agent.produce(partition.guarded, batch)));
+        if (hasFailed) {
+            end(List.of(), crash);
         }
         return answers.get(0);
     }
@@ -307,34 +356,28 @@ final class Broker {
         List<String> answers = new ArrayList<>();
         step(partition, log -> answers.add(log.appendAsFollower(batches)), crash);
         partition.assertSame("answer to a fetch", answers.get(1), answers.get(0));
-        if (answers.get(0).startsWith("stored")) {
-            writes.stored(partition.name, batches, nowMs);
-        }
     }
 
     void truncate(Partition partition, long offset, Crash crash) throws Exception {
         electLeaders();
-        writes.willReplay(partition.name);
-        partition.histories.willReplay();
         step(partition, log -> log.truncateTo(offset), crash);
     }
 
-    void stop(Crash crash) throws Exception {
+    void stop(Crash planned) throws Exception {
         tick();
         compare(partitions);
         // The stop may have to write a split snapshot again, for which it needs a sound disk.
-        boolean isDiskSound = twins.guardedDisk.fault == null && !twins.guardedDisk.isNearlyFull();
-        boolean isSafeToRemove = agent != null && isDiskSound && stockLimit.holdsNow();
+        boolean isSafeToRemove = agent != null && twins.guardedDisk.isSound() && stockLimit.holdsNow();
         twins.saw("safe stop with packed entries", isSafeToRemove && agent.packedEntries() > 0 ? 1 : 0);
         twins.saw("safe stop after the stock limit", isSafeToRemove && twins.excuses.areAllAllowed() ? 1 : 0);
-        plan(crash);
-        if (agent != null) {
-            agent.stop();
-        }
-        for (Partition one : partitions) {
-            one.guarded.close();
-        }
-        follow(crash);
+        Crash crash = act(planned, () -> {
+            if (agent != null) {
+                agent.stop();
+            }
+            for (Partition one : partitions) {
+                one.guarded.close();
+            }
+        });
         for (Partition one : partitions) {
             one.stock.close();
         }
@@ -349,23 +392,49 @@ final class Broker {
         if (agent != null && agent.usedBytes() != 0) {
             throw new AssertionError(agent.usedBytes() + " bytes still count after the logs have closed");
         }
+        twins.guardedDisk.runs.checkOpenFiles(0);
         ended(true);
         wasSafeToRemove = isSafeToRemove;
     }
 
-    private void plan(Crash crash) {
-        if (crash != null) {
-            twins.guardedDisk.planCrash(crash.afterCalls(), true);
+    /**
+     * Lets the guarded twin take its part of a step. The stock twin comes next, and then {@link
+     * #end}.
+     *
+     * @return null, or the crash that ends the step: the planned one, or that for a failed
+     * directory
+     */
+    private Crash act(Crash planned, Action onGuarded) throws Exception {
+        Disk disk = twins.guardedDisk;
+        Crash ifItFails = planned != null ? planned : new Crash(Integer.MAX_VALUE, null);
+        disk.planCrash(ifItFails.afterCalls(), true);
+        disk.runs.isBrokerActing = true;
+        try {
+            onGuarded.run();
+            hasFailed = isOffline();
+        } catch (InvocationTargetException e) {
+            hasFailed = FailedDirectory.isShownBy(e.getCause(), disk.isLoading) && (disk.isLoading || isOffline());
+            if (!hasFailed) {
+                throw e;
+            }
+            story.add("  thrown: " + e.getCause());
+            disk.loads.dropInterrupted();
+        } finally {
+            disk.runs.isBrokerActing = false;
         }
+        if (planned == null && !hasFailed) {
+            return null;
+        }
+        disk.takeImage();
+        twins.stockDisk.planCrash(disk.kafkaCalls(), false);
+        return ifItFails;
     }
 
-    private void follow(Crash crash) throws Exception {
-        if (crash != null) {
-            twins.guardedDisk.takeImage();
-            twins.stockDisk.planCrash(twins.guardedDisk.kafkaCalls(), false);
-        }
+    private boolean isOffline() {
+        return partitions.stream().anyMatch(one -> one.guarded != null && one.guarded.isOffline());
     }
 
+    /** @throws FailedDirectory if the guarded twin's log directory has failed in this step */
     private void end(List<Partition> changed, Crash crash) throws Exception {
         for (Partition one : partitions) {
             // Kafka stores a recovery point at once if it has fallen.
@@ -379,9 +448,20 @@ final class Broker {
         twins.stockDisk.takeImage();
         twins.guardedDisk.exposeSnapshotsLike(twins.stockDisk);
         abandon();
+        // Kafka never closes a log whose load has failed.
+        if (partitions.stream().allMatch(one -> one.guarded != null)) {
+            twins.guardedDisk.runs.checkOpenFiles(0);
+        }
         twins.guardedDisk.crash(crash.lossSeed());
         twins.stockDisk.crash(crash.lossSeed());
         ended(false);
+        if (hasFailed) {
+            twins.guardedDisk.shareUnfinishedSnapshots(twins.stockDisk);
+            for (Partition one : partitions) {
+                one.compareRecords();
+            }
+            throw new FailedDirectory();
+        }
     }
 
     void abandon() throws Exception {
@@ -398,9 +478,11 @@ final class Broker {
         }
     }
 
-    private void ended(boolean isClean) {
+    private void ended(boolean isClean) throws Exception {
+        twins.guardedDisk.runs.endProcess();
         twins.saw("unpacked", agent == null ? 0 : agent.unpacks());
         wasClean = isClean;
+        mergesInNextStep = false;
         wasSafeToRemove = false;
         withDamagedSnapshot = null;
         agent = null;
@@ -421,7 +503,7 @@ final class Broker {
     }
 
     /**
-     * @param changed these are compared in full. The agent may have removed entries of the others
+     * @param changed these are compared in full, and the others only if their counts have moved
      */
     private void compare(List<Partition> changed) throws Exception {
         for (Partition one : changed) {
@@ -430,8 +512,14 @@ final class Broker {
         findLosses();
         for (Partition one : partitions) {
             if (changed.contains(one) || one.hasMoved()) {
-                one.compareEntries();
+                one.compareEntries(agent != null && agent.hasBackgroundWork());
             }
+        }
+        OpenRuns runs = twins.guardedDisk.runs;
+        runs.checkOpenFiles(countRuns());
+        if (!changed.isEmpty()) {
+            boolean isDeleted = runs.withoutName().stream().anyMatch(WatchedRunFile::isAdopted);
+            twins.saw("adopted file that was cleaned away", isDeleted ? 1 : 0);
         }
     }
 
@@ -446,20 +534,20 @@ final class Broker {
         stockLimit.checkStep();
         boolean packsUnseen = agent != null && agent.packedEntries() > 0 && !twins.excuses.areAllAllowed();
         twins.saw("packed entries within the stock limit", packsUnseen ? 1 : 0);
+        FailedDirectory.check(hasFailed, lines, twins);
         losses.findDiscarded(lines);
         if (agent != null) {
             if (agent.faults() > 0 || lines.stream().anyMatch(line -> line.startsWith("Tollgate internal error"))) {
                 throw new AssertionError("the agent has had an internal error");
             }
-            harm.read(lines);
-            losses.findForgotten(agent, harm);
+            if (agent.forgotten() > 0) {
+                throw new AssertionError("the agent has forgotten " + agent.forgotten() + " entries");
+            }
+            harm.read(lines, twins.guardedDisk.isSound());
         } else if (!wasSafeToRemove) {
             partitions.forEach(one -> losses.findWithoutAgent(one, Excuse.START_WITHOUT_AGENT));
         } else if (withDamagedSnapshot != null) {
             losses.findWithoutAgent(withDamagedSnapshot, Excuse.DAMAGE_AFTER_SAFE_STOP);
-        }
-        for (Partition one : partitions) {
-            one.histories.endStep(one.stock.openTransactions());
         }
         twins.guardedDisk.endStep();
         twins.stockDisk.endStep();

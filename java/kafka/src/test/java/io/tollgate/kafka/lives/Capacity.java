@@ -21,12 +21,12 @@ final class Capacity {
 
     Capacity(Disk disk, long freeBytes) throws IOException {
         this.disk = disk;
-        allowedToAgent = used(Disk::isOfAgent);
+        allowedToAgent = usedByAgent();
         bytes = allowedToAgent + used(Disk::isSnapshot) + freeBytes;
     }
 
     long free() throws IOException {
-        return bytes - used(Disk::isSnapshot) - used(Disk::isOfAgent);
+        return bytes - used(Disk::isSnapshot) - usedByAgent();
     }
 
     void grow(Path file, long fromBytes, long toBytes) throws IOException {
@@ -39,6 +39,15 @@ final class Capacity {
             throw new IOException("No space left on device for " + file);
         }
         bytes += growth - free();
+    }
+
+    /** A file without a name takes space until it is closed. */
+    private long usedByAgent() throws IOException {
+        long sum = used(Disk::isOfAgent);
+        for (WatchedRunFile file : disk.runs.withoutName()) {
+            sum += inBlocks(file.length());
+        }
+        return sum;
     }
 
     private long used(Predicate<Path> kind) throws IOException {

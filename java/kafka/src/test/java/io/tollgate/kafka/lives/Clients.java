@@ -2,6 +2,7 @@ package io.tollgate.kafka.lives;
 
 import io.tollgate.kafka.lives.RawBatch.Kind;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -66,8 +67,8 @@ final class Clients {
     }
 
     /** So that the rest of the life still shows something. */
-    void replaceIfAnyOf(Set<Long> forgottenIds) {
-        if (producers.stream().anyMatch(producer -> forgottenIds.contains(producer.id))) {
+    void replaceIfAnyOf(Set<Long> lostIds) {
+        if (producers.stream().anyMatch(producer -> lostIds.contains(producer.id))) {
             renew();
         }
     }
@@ -105,6 +106,18 @@ final class Clients {
             return producer.sent.get(random.nextInt(producer.sent.size()));
         }
         return dice < 31 ? hostile(producer) : next(producer, time());
+    }
+
+    /** Returns the latest batch of up to this many producers, most of which wrote in a flood. */
+    List<RawBatch> retries(int count) {
+        List<Producer> all = new ArrayList<>(producers);
+        all.addAll(flooders);
+        Collections.shuffle(all, random);
+        return all.stream()
+                .filter(producer -> !producer.sent.isEmpty())
+                .limit(count)
+                .map(producer -> producer.sent.get(producer.sent.size() - 1))
+                .toList();
     }
 
     /** The producer of a refused batch begins anew, as a client does. */

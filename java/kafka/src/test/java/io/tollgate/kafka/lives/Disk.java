@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.CopyOption;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -59,12 +60,16 @@ public final class Disk {
 
     final Path root;
     final HarmedFiles harmed = new HarmedFiles();
+    final OpenRuns runs = new OpenRuns();
     final Loads loads;
 
     /** Null, or what goes wrong now. */
     Fault fault;
     /** Whether a call has met the fault, or a snapshot the limit. */
     boolean hasMetTrouble;
+
+    /** Null, or what happens once, before the next write to a scratch file. */
+    Runnable beforeScratchWrite;
 
     boolean isLoading;
     int failedCalls;
@@ -83,6 +88,8 @@ public final class Disk {
     private boolean countsAgent;
     private int kafkaCalls;
     private Image image;
+    /** The snapshots that were begun. */
+    private final Set<Path> created = new HashSet<>();
 
     Disk(Path root, Excuses excuses) throws IOException {
         this.excuses = excuses;
@@ -91,8 +98,12 @@ public final class Disk {
         BY_ROOT.put(root, this);
     }
 
-    private static Disk of(Path file) {
+    /** Returns null for a file that is neither in a log nor the store's. */
+    static Disk of(Path file) {
         Path folder = file.getParent();
+        if (isScratch(file)) {
+            return BY_ROOT.get(folder);
+        }
         return folder == null || folder.getParent() == null ? null : BY_ROOT.get(folder.getParent());
     }
 
@@ -104,6 +115,7 @@ public final class Disk {
         callsToCrash = calls;
         countsAgent = withThoseOfAgent;
         kafkaCalls = 0;
+        created.clear();
         image = null;
     }
 
@@ -136,6 +148,22 @@ public final class Disk {
         }
     }
 
+    /**
+     * A snapshot stays unfinished if the store fails while it is written. The stock twin dies at
+     * the same point, so its snapshot is unfinished, too. Call it after both twins have crashed.
+     */
+    void shareUnfinishedSnapshots(Disk stock) throws IOException {
+        for (Path file : created) {
+            Path twin = stock.root.resolve(root.relativize(file));
+            if (Files.exists(file)
+                    && Files.exists(twin)
+                    && !SnapshotCopy.of(file).isIntact()) {
+                Files.write(twin, Files.readAllBytes(file));
+                torn.add(file);
+            }
+        }
+    }
+
     /** Something else fills the disk. */
     void leaveFree(long bytes) throws IOException {
         capacity = new Capacity(this, bytes);
@@ -144,6 +172,11 @@ public final class Disk {
 
     boolean isNearlyFull() {
         return isNearlyFull;
+    }
+
+    /** Whether each write of the agent must work. */
+    boolean isSound() {
+        return fault == null && !isNearlyFull;
     }
 
     long freeBytes() {
@@ -241,10 +274,13 @@ public final class Disk {
         callsToCrash = -1;
         image = null;
         failedCalls = 0;
+        runs.endProcess();
+        runs.adoptions = 0;
     }
 
     void heal() {
         fault = null;
+        runs.heal();
         capacity = null;
         isNearlyFull = false;
         hasMetTrouble = false;
@@ -252,6 +288,10 @@ public final class Disk {
 
     static boolean isOfAgent(Path file) {
         return file.getFileName().toString().contains("tollgate");
+    }
+
+    private static boolean isScratch(Path file) {
+        return file.endsWith("tollgate.scratch");
     }
 
     static boolean isSnapshot(Path file) {
@@ -264,9 +304,15 @@ public final class Disk {
 
     /** It comes before each call. */
     void before(Call call, Path file) throws IOException {
+        if (call == Call.WRITE && isScratch(file) && beforeScratchWrite != null) {
+            Runnable action = beforeScratchWrite;
+            beforeScratchWrite = null;
+            action.run();
+        }
         boolean isOfAgent = isOfAgent(file);
         // The agent writes a snapshot in other pieces than Kafka.
-        boolean isOfKafka = call != Call.READ && (isSegment(file) || isSnapshot(file) && call != Call.WRITE);
+        boolean isOfKafka = call != Call.READ && (isSegment(file) || isSnapshot(file) && call != Call.WRITE)
+                || call == Call.RENAME && file.toString().endsWith(".log.cleaned");
         if (callsToCrash >= 0 && (isOfKafka || isOfAgent && countsAgent && call != Call.READ)) {
             if (callsToCrash-- == 0) {
                 takeImage();
@@ -279,6 +325,9 @@ public final class Disk {
             hasMetTrouble = true;
             noteFailure(call, file);
             throw new IOException("the test lets this " + call + " fail");
+        }
+        if (call == Call.CREATE && isSnapshot(file)) {
+            created.add(file);
         }
         if (call == Call.CREATE && isSnapshot(file) && capacity != null) {
             hasMetTrouble = true;
@@ -401,7 +450,11 @@ public final class Disk {
         boolean writes =
                 List.of(options).contains(StandardOpenOption.WRITE) && !(isSegment(file) && Files.exists(file));
         disk.before(writes ? Call.CREATE : Call.READ, file);
-        return new WatchedChannel(FileChannel.open(file, options), file, disk);
+        FileChannel channel = new WatchedChannel(FileChannel.open(file, options), file, disk);
+        if (isScratch(file)) {
+            disk.runs.opened(channel);
+        }
+        return channel;
     }
 
     public static byte[] readAllBytes(Path file) throws IOException {
@@ -426,6 +479,12 @@ public final class Disk {
             }
         }
         return to;
+    }
+
+    public static void delete(Path file) throws IOException {
+        if (!deleteIfExists(file)) {
+            throw new NoSuchFileException(file.toString());
+        }
     }
 
     public static boolean deleteIfExists(Path file) throws IOException {

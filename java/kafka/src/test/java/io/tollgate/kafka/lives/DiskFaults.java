@@ -38,6 +38,24 @@ final class DiskFaults {
         broker.tell("disk error", kind);
     }
 
+    /** The error stays armed until a read of the store has met it, or the disk is healed. */
+    void breakStore() {
+        OpenRuns.Damage kind = OpenRuns.Damage.values()[random.nextInt(OpenRuns.Damage.values().length)];
+        int afterReads = random.nextInt(dice.oneOf(1, 8, 60));
+        twins.guardedDisk.runs.breakRead(kind, afterReads);
+        broker.tell("store error", kind + " after " + afterReads + " reads");
+    }
+
+    /** The store can write nothing until the disk is healed. */
+    void blockStore() throws Exception {
+        if (dice.chance(50)) {
+            fillDisk(random.nextInt(1 << 20));
+        } else {
+            twins.guardedDisk.fault = call -> call == Call.WRITE;
+            broker.tell("disk error", "writes");
+        }
+    }
+
     /** It stays that full until the end of a step with a snapshot. */
     void fillDisk(long bytes) throws Exception {
         broker.tell("full disk", bytes + " bytes are free");

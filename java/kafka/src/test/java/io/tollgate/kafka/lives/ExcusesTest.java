@@ -38,11 +38,11 @@ class ExcusesTest {
         excuses.expectFixedSeeds();
         for (int life = 0; life < 40; life++) {
             excuses.allowAll();
-            excuses.useIf(life < 28, Excuse.FORGOTTEN);
+            excuses.useIf(life < 28, Excuse.EXPIRED);
             excuses.useIf(life < 15, Excuse.FULL_DISK);
             excuses.endLife();
         }
-        assertEquals(List.of(Excuse.FORGOTTEN, Excuse.FULL_DISK), excuses.tooCommon());
+        assertEquals(List.of(Excuse.EXPIRED, Excuse.FULL_DISK), excuses.tooCommon());
     }
 
     @Test

@@ -24,6 +24,7 @@ final class KafkaLoader extends URLClassLoader {
             "java/nio/channels/FileChannel.open(Ljava/nio/file/Path;[Ljava/nio/file/OpenOption;)",
             "java/nio/file/Files.move(Ljava/nio/file/Path;Ljava/nio/file/Path;[Ljava/nio/file/CopyOption;)",
             "java/nio/file/Files.readAllBytes(Ljava/nio/file/Path;)",
+            "java/nio/file/Files.delete(Ljava/nio/file/Path;)",
             "java/nio/file/Files.deleteIfExists(Ljava/nio/file/Path;)");
 
     private ClassFileTransformer hooks;
@@ -66,19 +67,24 @@ final class KafkaLoader extends URLClassLoader {
 
     private static byte[] redirect(byte[] code) {
         ClassWriter writer = new ClassWriter(0);
-        new ClassReader(code).accept(new Redirection(writer), 0);
+        ClassReader reader = new ClassReader(code);
+        reader.accept(new Redirection(writer, reader.getClassName()), 0);
         return writer.toByteArray();
     }
 
     private static final class Redirection extends ClassVisitor {
-        Redirection(ClassVisitor next) {
+        private final String inClass;
+
+        Redirection(ClassVisitor next, String inClass) {
             super(Opcodes.ASM9, next);
+            this.inClass = inClass;
         }
 
         @Override
         public MethodVisitor visitMethod(
                 int access, String name, String descriptor, String signature, String[] thrown) {
-            return new MethodVisitor(Opcodes.ASM9, super.visitMethod(access, name, descriptor, signature, thrown)) {
+            MethodVisitor next = super.visitMethod(access, name, descriptor, signature, thrown);
+            return new MethodVisitor(Opcodes.ASM9, StoreRedirection.of(inClass, next)) {
                 @Override
                 public void visitMethodInsn(int opcode, String owner, String method, String type, boolean isInterface) {
                     boolean isOfDisk =

@@ -32,6 +32,10 @@ final class Life {
         FLOOD(5),
         FLOOD_OF_REQUESTS(3),
         LARGE_FLOOD(2),
+        LEAK(3),
+        RETRIES(4),
+        BLOCKED_STORE(1),
+        DESCRIPTION(1),
         TIMEOUT(2),
         ROLL(8),
         BACKGROUND(8),
@@ -70,6 +74,9 @@ final class Life {
     /** Whether the agent hears of stored settings in this run. */
     private boolean isGuarded;
 
+    /** Whether the log directory has failed since the last startup that worked. */
+    private boolean hasFailed;
+
     Life(Twins twins, long seed) throws Exception {
         this.twins = twins;
         dice = new Dice(seed);
@@ -82,7 +89,6 @@ final class Life {
         twins.guardedDisk.clear();
         twins.stockDisk.clear();
         twins.takeLines();
-        // Without them, nothing excuses forgetting below one budget.
         boolean hasTransactions = random.nextInt(3) > 0;
         twins.saw("life without transactions", hasTransactions ? 0 : 1);
         broker = new Broker(twins, random, 4L * settings.budgetEntries * ENTRY_BYTES, hasTransactions);
@@ -118,36 +124,33 @@ final class Life {
                 if (twins.guardedDisk.fault == null && dice.chance(settings.diskErrors)) {
                     faults.breakDisk();
                 }
+                if (dice.chance(settings.storeErrors)) {
+                    faults.breakStore();
+                }
                 if (dice.chance(broker.runs() ? settings.fullDisks : 3 * settings.fullDisks)) {
                     faults.fillDisk(
                             dice.chance(20)
                                     ? Disk.AMPLE_BYTES
                                     : dice.oneOf(0, 1 << 20) + random.nextInt(dice.oneOf(20_000, 100_000)));
                 }
-                if (broker.runs()) {
-                    happen(events.get(random.nextInt(events.size())), crash);
-                } else {
-                    start(crash);
-                }
+                takeStep(crash);
                 if (twins.guardedDisk.hasMetTrouble) {
                     faults.healDisk();
                 }
             }
             faults.healDisk();
-            if (broker.agent != null && isGuarded) {
-                // These episodes need too many producers for a larger budget.
-                boolean packsOnly = settings.usualMode.equals("pack");
-                if (packsOnly && settings.budgetEntries <= 30) {
-                    outgrowHeap();
-                } else if (!packsOnly && settings.budgetEntries == 10) {
-                    crashInSteadyLeak();
-                }
+            // These episodes need too many producers for a larger budget.
+            if (broker.agent != null && isGuarded && settings.budgetEntries == 10) {
+                crashInLeak();
+            } else if (broker.agent != null && isGuarded && settings.budgetEntries == 15) {
+                outgrowHeap();
             }
             if (broker.agent != null && isGuarded && dice.chance(settings.staysWithinStockLimit ? 100 : 30)) {
                 stallHighWatermark();
             }
             twins.saw("failed call", twins.guardedDisk.failedCalls);
             end();
+            twins.saw("adopted file", twins.guardedDisk.runs.adoptions);
             twins.saw("whole life within the stock limit", twins.excuses.areAllAllowed() ? 0 : 1);
         } catch (Broker.BothFail e) {
             twins.saw("log on which Kafka itself fails", 1);
@@ -156,7 +159,28 @@ final class Life {
         }
     }
 
-    /** Mode pack must keep all entries even beyond the heap. Few floods get there by chance. */
+    private void takeStep(Crash crash) throws Exception {
+        try {
+            if (broker.runs()) {
+                happen(events.get(random.nextInt(events.size())), crash);
+                return;
+            }
+            start(crash);
+            if (hasFailed && broker.runs()) {
+                hasFailed = false;
+                broker.tell("retries after a failed directory", "");
+                for (Partition one : broker.partitions) {
+                    logs.retries(one);
+                }
+            }
+        } catch (FailedDirectory e) {
+            hasFailed = true;
+            // Some operators restart the broker before they have repaired its disk.
+            twins.guardedDisk.hasMetTrouble = dice.chance(60);
+        }
+    }
+
+    /** Even packed, these entries exceed the heap. Few floods get there by chance. */
     private void outgrowHeap() throws Exception {
         Partition partition = logs.anyPartition();
         broker.tell("flood beyond the heap", partition.name);
@@ -164,39 +188,25 @@ final class Life {
         // The heap is four budgets, and no packed entry takes less than four bytes.
         logs.replicate(partition, partition.clients.flood(settings.budgetEntries * ENTRY_BYTES, 0), null);
         broker.tick();
+        logs.retries(partition);
         logs.requests(partition, null);
     }
 
-    /**
-     * A replay brings back more than the last resort allows, but all of it is idle. Few lives leak
-     * for that long by chance.
-     */
-    private void crashInSteadyLeak() throws Exception {
+    /** A replay brings back more than the heap holds. Few lives leak for that long by chance. */
+    private void crashInLeak() throws Exception {
         Partition partition = logs.anyPartition();
-        broker.tell("crash in a steady leak", partition.name);
+        broker.tell("crash in a leak", partition.name);
         broker.change(settings.usual());
-        // The leak takes up to 70 minutes, and its entries must not expire meanwhile. Otherwise the
-        // crash could not bring them back, and the check below would have nothing to find.
-        broker.setExpiration(settings.expirationInFileMs);
-        logs.letAllExpire(partition);
         long leakOffset = partition.stock.endOffset();
         for (int wave = 0; wave < 4; wave++) {
-            // A transactional entry is idle only if its timestamp is old, too. Every second wave
-            // tests that rule.
             boolean isTransactional = partition.clients.haveTransactions && wave % 2 == 0;
             twins.saw("transactional wave of a leak", isTransactional ? 1 : 0);
             logs.replicate(partition, partition.clients.flood(LEAK_WAVE, 0, isTransactional), null);
-            logs.quietMinutesOnBothClocks(settings.minIdleMinutes + 1);
         }
-        // With a short idle time, the agent takes a part of each tick for a pause of its JVM. So
-        // the last wave needs longer to become idle.
-        logs.quietMinutesOnBothClocks(1);
         broker.cleanFiles(null);
         broker.cleanFiles(new Crash(0, null));
         startWithAgent(settings.usual(), broker.partitions, null);
-        if (broker.agent.forgottenEarly() > 0) {
-            throw new AssertionError("idle producers that a replay has brought back count as active");
-        }
+        logs.retries(partition);
         broker.stop(null);
         rewriteWithoutAgent(partition, leakOffset);
     }
@@ -210,7 +220,7 @@ final class Life {
         }
     }
 
-    /** Active producers get offsets that the agent has saved as idle. {@link Harm} checks them. */
+    /** Other producers get the offsets that the agent's files still have. */
     private void rewriteWithoutAgent(Partition partition, long offset) throws Exception {
         broker.tell("truncation without the agent", partition.name);
         broker.load(broker.partitions, null);
@@ -285,6 +295,10 @@ final class Life {
                         crash);
             case FLOOD_OF_REQUESTS -> logs.floodOfRequests(partition);
             case LARGE_FLOOD -> logs.largeFlood(partition, crash);
+            case LEAK -> logs.leak(partition, crash);
+            case RETRIES -> logs.retries(partition);
+            case BLOCKED_STORE -> logs.blockedStore(partition);
+            case DESCRIPTION -> broker.step(partition, Log::status, crash);
             case TIMEOUT -> logs.replicate(partition, clients.timeout(), crash);
             case ROLL -> broker.step(partition, Log::roll, crash);
             case BACKGROUND -> logs.background(partition, crash);
@@ -294,8 +308,7 @@ final class Life {
                 broker.tick();
                 broker.cleanFiles(crash);
             }
-            case QUIET_MINUTES ->
-                logs.quietMinutes(random.nextInt(2 * settings.minIdleMinutes) + settings.minIdleMinutes);
+            case QUIET_MINUTES -> logs.quietMinutes(dice.oneOf(2, 4, 16));
             case EXPIRY -> logs.expire(partition, crash);
             case CLOCK -> broker.setClock(broker.nowMs() + dice.oneOf(-3, 12, 25) * HOUR_MS);
             case QUIET_DAY -> logs.quietDay(partition, crash);

@@ -21,6 +21,7 @@ final class LifeSettings {
     // The percentage of steps or startups that have each of these:
     final int crashes;
     final int diskErrors;
+    final int storeErrors;
     final int fullDisks;
     final int damages;
     final int otherSettings;
@@ -28,7 +29,6 @@ final class LifeSettings {
 
     final boolean hasSecondThread;
     final boolean hasZooKeeper;
-    final int minIdleMinutes;
     final String usualMode;
     /** The value of producer.id.expiration.ms in server.properties. */
     final int expirationInFileMs;
@@ -46,16 +46,17 @@ final class LifeSettings {
         budgetEntries = staysWithinStockLimit ? 600 : dice.oneOf(10, 15, 30, 100);
         crashes = dice.oneOf(0, 4, 12);
         diskErrors = dice.oneOf(0, 0, 15);
+        storeErrors = dice.oneOf(0, 10, 40);
         fullDisks = dice.oneOf(0, 0, 0, 15);
         damages = dice.oneOf(0, 0, 0, 30);
         otherSettings = dice.oneOf(0, 30, 60);
         withoutAgent = dice.oneOf(0, 0, 20);
         hasSecondThread = random.nextInt(8) == 0;
         hasZooKeeper = dice.chance(30) && twins.agents.hasZooKeeper();
-        minIdleMinutes = dice.oneOf(2, 2, 15);
         usualMode = dice.chance(25) ? "pack" : "enforce";
         expirationInFileMs = dice.oneOf(Log.DAY_MS, Log.DAY_MS, Log.DAY_MS, Log.DAY_MS / 4);
         storedExpirationMs = expirationInFileMs;
+        StoreSizes.draw(dice);
     }
 
     /** Returns the config that the broker has in most of this life. */
@@ -64,7 +65,6 @@ final class LifeSettings {
         settings.put("log.cleaner.enable", "false");
         settings.put(PREFIX + "mode", usualMode);
         settings.put("process.roles", hasZooKeeper ? "" : "broker");
-        settings.put(PREFIX + "min.idle.ms", "" + minIdleMinutes * 60_000);
         return settings;
     }
 

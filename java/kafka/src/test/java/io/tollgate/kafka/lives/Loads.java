@@ -1,5 +1,7 @@
 package io.tollgate.kafka.lives;
 
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,6 +48,20 @@ final class Loads {
         Attempt attempt = new Attempt(snapshot);
         attempts.add(attempt);
         return attempt;
+    }
+
+    /**
+     * Drops the attempt that the failure of the directory has ended. Kafka has kept its snapshot.
+     */
+    void dropInterrupted() throws IOException {
+        if (!attempts.isEmpty()) {
+            Attempt last = attempts.get(attempts.size() - 1);
+            Path file = last.snapshot.path();
+            boolean isKept = Files.exists(file) && SnapshotCopy.of(file).equals(last.snapshot);
+            if (!last.hasSucceeded && last.snapshot.isSplit() && isKept) {
+                attempts.remove(last);
+            }
+        }
     }
 
     List<Attempt> all() {

@@ -75,6 +75,18 @@ public interface Log {
     /** What consumers and operators see: offsets, and open transactions. */
     String status() throws Exception;
 
+    /** Whether the log has reported its directory as failed. */
+    boolean isOffline();
+
+    /** The entries in the agent's store. */
+    long storedEntries() throws Exception;
+
+    /** The runs of the agent's store. */
+    int runs() throws Exception;
+
+    /** As Kafka gets it from its map of producers. */
+    int entryCount() throws Exception;
+
     /** As the metric ProducerIdCount. */
     int producerIdCount();
 
@@ -86,7 +98,7 @@ public interface Log {
     /** The number of ended transactions that the log keeps until the high watermark passes them. */
     int endedTransactions() throws Exception;
 
-    /** Unpacks nothing. */
+    /** Unpacks nothing, and leaves the store as it is. */
     Map<Long, Entry> entries() throws Exception;
 
     /** What the log cleaner would get for each of these producers. */

@@ -15,8 +15,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 final class LogOperations {
     static final long HOUR_MS = 3_600_000;
 
-    private static final long MINUTE_MS = 60_000;
-
     private final Twins twins;
     private final Broker broker;
     private final Dice dice;
@@ -65,11 +63,62 @@ final class LogOperations {
     }
 
     private void request(Partition partition, RawBatch batch) throws Exception {
+        long stored = partition.guarded.storedEntries();
         String answer = broker.request(partition, batch, (short) dice.oneOf(1, 2));
+        boolean isFromDisk = partition.guarded.storedEntries() < stored;
+        twins.saw("retry from disk", isFromDisk && answer.startsWith("duplicate") ? 1 : 0);
         twins.saw("answer " + answer.substring(0, answer.indexOf(' ')), 1);
         if (answer.startsWith("refused")) {
             partition.clients.refused(batch);
         }
+    }
+
+    /**
+     * Producers send their latest batches again. After a flood, most of their entries are on disk.
+     */
+    void retries(Partition partition) throws Exception {
+        for (RawBatch batch : partition.clients.retries(dice.oneOf(10, 60))) {
+            request(partition, batch);
+        }
+    }
+
+    /**
+     * Waves of different ages leave several runs on disk, which expire in part. The log changes
+     * while the agent merges them.
+     */
+    void leak(Partition partition, Crash crash) throws Exception {
+        int producers = Math.min(900, dice.oneOf(30, 80) * settings.budgetEntries);
+        for (int waves = 2 + random.nextInt(4); waves > 0 && partition.guarded.runs() < 3; waves--) {
+            long ageMs = dice.oneOf(0, 0, 1) * (broker.expirationMs() - HOUR_MS / 2);
+            broker.replicate(partition, partition.clients.flood(producers, Math.max(0, ageMs)), null);
+            broker.tick();
+        }
+        broker.mergeInNextStep();
+        switch (random.nextInt(4)) {
+            case 0 -> {
+                broker.setClock(broker.nowMs() + HOUR_MS);
+                broker.step(partition, Log::expire, null);
+            }
+            case 1 -> {
+                long start = partition.stock.checkpoint().startOffset();
+                truncate(partition, anyOffset(partition, start, partition.stock.endOffset()), null);
+            }
+            case 2 -> broker.replicate(partition, partition.clients.fetched(dice.oneOf(20, 400)), null);
+            default -> broker.cleanFiles(null);
+        }
+        retries(partition);
+        broker.step(partition, Log::roll, crash);
+    }
+
+    /** A flood goes on while the store can write nothing. It may outgrow the heap. */
+    void blockedStore(Partition partition) throws Exception {
+        faults.blockStore();
+        for (int waves = dice.oneOf(1, 2, 5); waves > 0; waves--) {
+            replicate(partition, partition.clients.flood(Math.min(1_500, 60 * settings.budgetEntries), 0), null);
+            broker.tick();
+        }
+        floodOfRequests(partition);
+        requests(partition, null);
     }
 
     /** Other leaders may have filled the heap before. */
@@ -144,6 +193,7 @@ final class LogOperations {
         twins.saw(
                 "compaction beside packed entries",
                 compacts && broker.agent != null && broker.agent.packedEntries() > 0 ? 1 : 0);
+        twins.saw("compaction beside stored entries", compacts && partition.guarded.storedEntries() > 0 ? 1 : 0);
         if (!compacts) {
             broker.step(partition, Log::flush, crash);
             return;
@@ -200,18 +250,6 @@ final class LogOperations {
         }
     }
 
-    /**
-     * Lets time pass on the agent's monotonic clock and on the wall clock. A transactional entry
-     * needs both to become idle: a transaction marker changes only the entry's timestamp, so the
-     * agent also compares that timestamp with the wall clock.
-     */
-    void quietMinutesOnBothClocks(int minutes) throws Exception {
-        for (int left = minutes; left >= 0; left--) {
-            broker.setClock(broker.nowMs() + MINUTE_MS);
-            broker.tick();
-        }
-    }
-
     /** Each flood has ended and expires. Then a few producers write, and the broker may stop. */
     void quietDay(Partition partition, Crash crash) throws Exception {
         letAllExpire(partition);
@@ -250,7 +288,9 @@ final class LogOperations {
             broker.setClock(dueMs);
         }
         for (Partition one : broker.partitions) {
+            long stored = one.guarded.storedEntries();
             broker.step(one, Log::expire, null);
+            twins.saw("expiry of stored entries", one.guarded.storedEntries() < stored ? 1 : 0);
         }
         broker.cleanFiles(crash);
     }
@@ -258,6 +298,7 @@ final class LogOperations {
     void truncate(Partition partition, long offset, Crash crash) throws Exception {
         broker.story.add("  to " + offset);
         if (partition.canBeTruncated()) {
+            twins.saw("truncation of stored entries", partition.guarded.storedEntries() > 0 ? 1 : 0);
             broker.truncate(partition, offset, crash);
         }
     }

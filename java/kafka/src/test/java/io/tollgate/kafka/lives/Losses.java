@@ -4,15 +4,14 @@ import io.tollgate.kafka.lives.Loads.Attempt;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds out after each step which producers the guarded twin has forgotten, and which snapshots it
- * has discarded. Each loss needs a cause that the manual names, and a log message. Forgetting also
- * needs its count. A discarded snapshot excuses no entry: see {@link Loads}.
+ * Finds out after each step which producers a rollback has lost, and which snapshots the guarded
+ * twin has discarded. Each discarded snapshot needs a cause that the manual names, and a log
+ * message. It excuses no entry: see {@link Loads}.
  */
 final class Losses {
     private static final Pattern LOST =
@@ -22,21 +21,9 @@ final class Losses {
             List.of(Excuse.FAILED_READ, Excuse.DAMAGED_FILE, Excuse.ERROR_IN_SWAP, Excuse.SWAP_WITHOUT_AGENT);
 
     private final Twins twins;
-    private final List<Partition> partitions;
-    private final Thresholds thresholds;
-    // Of the agent's current run:
-    private long counted;
-    private long countedEarly;
 
-    Losses(Twins twins, List<Partition> partitions) {
+    Losses(Twins twins) {
         this.twins = twins;
-        this.partitions = partitions;
-        thresholds = new Thresholds(partitions, twins.excuses);
-    }
-
-    void agentStarts() {
-        counted = 0;
-        countedEarly = 0;
     }
 
     /** Kafka alone loads only its own part of a split snapshot. */
@@ -61,23 +48,6 @@ final class Losses {
                 .filter(snapshot -> snapshot.path().startsWith(folder))
                 .distinct()
                 .toList();
-    }
-
-    void findForgotten(Agent agent, Harm harm) {
-        long forHeap = agent.forgotten() - counted;
-        counted = agent.forgotten();
-        boolean wereActive = agent.forgottenEarly() > countedEarly;
-        countedEarly = agent.forgottenEarly();
-        Agent.Removed removed = agent.takeRemoved();
-        if (forHeap != 0) {
-            harm.checkForgetting(
-                    removed.ids(),
-                    (name, id) -> named(name).histories.hasExpiredBatch(id),
-                    twins.guardedDisk.isLoading,
-                    wereActive);
-            thresholds.check(removed.maxPackedBytes(), harm.budgetBytes(), wereActive);
-            forgottenForHeap(removed.ids(), forHeap);
-        }
     }
 
     /** Checks the cause of each snapshot that Kafka has discarded because of the agent. */
@@ -125,33 +95,5 @@ final class Losses {
         if (!twins.excuses.useIf(disk.wasTorn(file), Excuse.TORN_FILE)) {
             throw new AssertionError("the agent misses " + file + ", although no error has hit that file");
         }
-    }
-
-    private void forgottenForHeap(Map<String, Set<Long>> removed, long count) {
-        checkCount(
-                removed.entrySet().stream()
-                        .mapToLong(one -> withoutGap(named(one.getKey()), one.getValue()))
-                        .sum(),
-                count);
-        removed.forEach((name, ids) -> named(name).forgotten(ids));
-    }
-
-    private static long withoutGap(Partition partition, Set<Long> producerIds) {
-        return producerIds.stream()
-                .filter(id -> !partition.histories.hasGap(id))
-                .count();
-    }
-
-    private static void checkCount(long min, long count) {
-        if (count < min) {
-            throw new AssertionError("the agent counts " + count + " of at least " + min + " forgotten entries");
-        }
-    }
-
-    private Partition named(String name) {
-        return partitions.stream()
-                .filter(one -> one.name.equals(name))
-                .findAny()
-                .orElseThrow();
     }
 }

@@ -39,7 +39,7 @@ final class Partition {
     private final Set<Long> differing = new HashSet<>();
     private boolean cleanersAgree;
     private int countDifference;
-    private boolean hasForgottenSince;
+    private boolean hasLostSince;
 
     Partition(String name, Clients clients, Twins twins) throws IOException {
         this.name = name;
@@ -63,7 +63,7 @@ final class Partition {
         return !excuses.useIf(!cleanersAgree, Excuse.NO_COMPACTION);
     }
 
-    /** docs/risks.md names this price of a rollback. Forgetting for the heap excuses nothing. */
+    /** docs/risks.md names this price of a rollback. */
     boolean canBeTruncated() {
         return !excuses.useIf(
                 wasLoadedWithoutAgent && guarded.isEmpty() && !stock.isEmpty(), Excuse.EMPTY_AFTER_ROLLBACK);
@@ -72,7 +72,9 @@ final class Partition {
     /** Kafka alone has loaded a split snapshot, which lacks these producers. */
     void loadedWithoutAgent(Set<Long> producerIds) {
         wasLoadedWithoutAgent = true;
-        forgotten(producerIds);
+        producerIds.forEach(histories::lostInRollback);
+        clients.replaceIfAnyOf(producerIds);
+        hasLostSince = true;
     }
 
     /** Whether the twins may give this producer different answers. */
@@ -80,15 +82,9 @@ final class Partition {
         return differing.contains(producerId);
     }
 
-    void forgotten(Set<Long> producerIds) {
-        producerIds.forEach(histories::forgotten);
-        clients.replaceIfAnyOf(producerIds);
-        hasForgottenSince = true;
-    }
-
-    /** Whether the agent may have removed entries since the latest comparison. */
+    /** Whether a twin may have lost entries since the latest comparison. */
     boolean hasMoved() {
-        return hasForgottenSince || stock.producerIdCount() - guarded.producerIdCount() != countDifference;
+        return hasLostSince || stock.producerIdCount() - guarded.producerIdCount() != countDifference;
     }
 
     static Path snapshot(Path folder, long offset) {
@@ -113,9 +109,13 @@ final class Partition {
         }
     }
 
+    void compareRecords() throws IOException {
+        assertSame("records", checksums(stockFolder, Disk::isSegment), checksums(guardedFolder, Disk::isSegment));
+    }
+
     /** What consumers and tiered storage rely on. No loss of entries excuses a difference here. */
     void compareLogs() throws Exception {
-        assertSame("records", checksums(stockFolder, Disk::isSegment), checksums(guardedFolder, Disk::isSegment));
+        compareRecords();
         assertSame(
                 "aborted transactions",
                 checksums(stockFolder, Partition::isTransactionIndex),
@@ -124,20 +124,30 @@ final class Partition {
         assertSame("snapshots", snapshots(stockFolder), snapshots(guardedFolder));
     }
 
-    void compareEntries() throws Exception {
+    /** @param hasFileWork whether the agent's file thread has yet to run */
+    void compareEntries(boolean hasFileWork) throws Exception {
         Map<Long, Entry> expected = stock.entries();
         Map<Long, Entry> actual = guarded.entries();
-        assertSame("ProducerIdCount", actual.size(), guarded.producerIdCount());
+        if (!excuses.useIf(hasFileWork && countsUnswept(actual.size()), Excuse.UNSWEPT_COUNT)) {
+            assertSame("size of the map", actual.size(), guarded.entryCount());
+            assertSame("ProducerIdCount", actual.size(), guarded.producerIdCount());
+        }
         differing.clear();
         cleanersAgree = true;
-        countDifference = expected.size() - actual.size();
-        hasForgottenSince = false;
+        countDifference = stock.producerIdCount() - guarded.producerIdCount();
+        hasLostSince = false;
         expected.forEach((id, entry) -> compare(id, entry, actual.remove(id)));
         actual.forEach((id, entry) -> compare(id, null, entry));
 
         List<Long> some =
                 clients.someIds().stream().filter(id -> !differsFor(id)).toList();
         assertSame("cleaner's view", stock.cleanersView(some), guarded.cleanersView(some));
+    }
+
+    /** A snapshot may correct the map's size before the file thread corrects the metric. */
+    private boolean countsUnswept(int entries) throws Exception {
+        long surplus = guarded.entryCount() - entries;
+        return surplus >= 0 && surplus <= guarded.storedEntries() && guarded.producerIdCount() > entries;
     }
 
     private void compare(long producerId, Entry expected, Entry actual) {

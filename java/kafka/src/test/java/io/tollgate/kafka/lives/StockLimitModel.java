@@ -72,7 +72,7 @@ final class StockLimitModel {
         long bytes = 0;
         for (Partition one : partitions) {
             int open = one.guarded.openTransactions();
-            bytes += (long) (one.guarded.producerIdCount() - open) * SMALL_ENTRY_BYTES + open * OPEN_TRANSACTION_BYTES;
+            bytes += (long) (one.guarded.entryCount() - open) * SMALL_ENTRY_BYTES + open * OPEN_TRANSACTION_BYTES;
         }
         return bytes <= limitBytes;
     }

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.lives.inside;
 
 import io.tollgate.kafka.heap.BudgetProbe;
+import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.hooks.BrokerCallbacks;
 import io.tollgate.kafka.hooks.Runtimes;
 import io.tollgate.kafka.jvm.Jvm;
@@ -10,11 +11,8 @@ import io.tollgate.kafka.lives.Log;
 import io.tollgate.kafka.lives.RawBatch;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
@@ -31,8 +29,7 @@ public final class AgentRun implements Agent, Jvm {
         }
 
         @Override
-        public Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes)
-                throws Exception {
+        public Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes) {
             return new AgentRun(heapBytes, wallMs, secrets, freeBytes);
         }
     }
@@ -44,26 +41,19 @@ public final class AgentRun implements Agent, Jvm {
     private final LongSupplier wallMs;
     private final LongSupplier secrets;
     private final LongSupplier freeBytes;
-    private final Map<String, Set<Long>> removed = new HashMap<>();
     private final BudgetProbe probe;
     private final Leader leader = new Leader();
     /** The work of each thread, by its name. */
-    private final Map<String, LongSupplier> threads = new TreeMap<>();
+    private final Map<String, Runnable> threads = new TreeMap<>();
 
     private long nowMs;
-    private long maxPackedBytes;
 
-    private AgentRun(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes)
-            throws ReflectiveOperationException {
+    private AgentRun(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes) {
         this.heapBytes = heapBytes;
         this.wallMs = wallMs;
         this.secrets = secrets;
         this.freeBytes = freeBytes;
         probe = new BudgetProbe(Runtimes.start(this));
-        probe.watchForgetter((log, id) -> {
-            removed.computeIfAbsent(log, same -> new HashSet<>()).add(id);
-            maxPackedBytes = Math.max(maxPackedBytes, probe.packedBytes());
-        });
     }
 
     @Override
@@ -103,7 +93,13 @@ public final class AgentRun implements Agent, Jvm {
 
     @Override
     public Ticker startTicker(String name, LongSupplier tick, Consumer<Throwable> faults) {
-        threads.put(name, tick);
+        threads.put(name, () -> {
+            try {
+                tick.getAsLong();
+            } catch (RuntimeException e) {
+                faults.accept(e);
+            }
+        });
         return new Ticker() {
             @Override
             public void wake() {
@@ -120,12 +116,12 @@ public final class AgentRun implements Agent, Jvm {
     @Override
     public void tick() {
         nowMs += TICK_MS;
-        threads.values().forEach(LongSupplier::getAsLong);
+        threads.values().forEach(Runnable::run);
     }
 
     @Override
-    public long uptimeMs() {
-        return nowMs;
+    public boolean hasBackgroundWork() {
+        return !tasks.isEmpty();
     }
 
     @Override
@@ -161,21 +157,18 @@ public final class AgentRun implements Agent, Jvm {
     }
 
     @Override
+    public long movableBytes() {
+        return probe.usage().movable();
+    }
+
+    @Override
+    public long pinnedBytes() {
+        return usedBytes() - probe.usage().current(Kind.UNPACKED) - movableBytes();
+    }
+
+    @Override
     public long forgotten() {
-        return probe.forgotten();
-    }
-
-    @Override
-    public long forgottenEarly() {
-        return probe.forgottenEarly();
-    }
-
-    @Override
-    public Removed takeRemoved() {
-        Removed taken = new Removed(Map.copyOf(removed), maxPackedBytes);
-        removed.clear();
-        maxPackedBytes = 0;
-        return taken;
+        return probe.budget().loads().lost();
     }
 
     @Override

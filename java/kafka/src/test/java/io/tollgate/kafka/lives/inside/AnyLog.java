@@ -3,8 +3,6 @@ package io.tollgate.kafka.lives.inside;
 import io.tollgate.kafka.lives.Entry;
 import io.tollgate.kafka.lives.Log;
 import io.tollgate.kafka.lives.RawBatch;
-import io.tollgate.kafka.pack.ImmutableEntries;
-import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
@@ -289,8 +287,22 @@ public final class AnyLog implements Log {
                 .sorted()
                 .toList();
         return checkpoint() + ", end " + endOffset() + ", stable " + lastStableOffset() + ", late "
-                + call("hasLateTransaction", time.milliseconds()) + ", offline "
-                + failures.hasOfflineLogDir(folder.getParent().toString()) + ", open " + open;
+                + call("hasLateTransaction", time.milliseconds()) + ", offline " + isOffline() + ", open " + open;
+    }
+
+    @Override
+    public boolean isOffline() {
+        return failures.hasOfflineLogDir(folder.getParent().toString());
+    }
+
+    @Override
+    public long storedEntries() throws ReflectiveOperationException {
+        return producers() instanceof ProducerMap<?> map ? map.store().entries() : 0;
+    }
+
+    @Override
+    public int runs() throws ReflectiveOperationException {
+        return producers() instanceof ProducerMap<?> map ? map.store().runs() : 0;
     }
 
     String name() {
@@ -302,6 +314,11 @@ public final class AnyLog implements Log {
         synchronized (lock) {
             return manager.lastEntry(producerId);
         }
+    }
+
+    @Override
+    public int entryCount() throws ReflectiveOperationException {
+        return producers().size();
     }
 
     @Override
@@ -329,28 +346,18 @@ public final class AnyLog implements Log {
     }
 
     @SuppressWarnings("unchecked")
-    private Map<Long, Object> producers() throws ReflectiveOperationException {
-        return (Map<Long, Object>)
+    private Map<Long, ProducerStateEntry> producers() throws ReflectiveOperationException {
+        return (Map<Long, ProducerStateEntry>)
                 Calls.field(ProducerStateManager.class, "producers").get(manager);
     }
 
     @Override
     public Map<Long, Entry> entries() throws Exception {
         Map<Long, Entry> entries = new HashMap<>();
-        Object producers = producers();
         synchronized (lock) {
-            if (producers instanceof ProducerMap<?> map) {
-                ImmutableEntries frozen = map.freeze();
-                List<PackedEntry> all = new ArrayList<>(frozen.unpacked());
-                frozen.packed().blocks().forEach(block -> all.addAll(block.entries()));
-                for (PackedEntry entry : all) {
-                    if (entries.put(entry.producerId(), EntryCopies.of(entry)) != null) {
-                        throw new AssertionError("the map has two entries of " + entry);
-                    }
-                }
-            } else {
-                for (ProducerStateEntry entry : manager.activeProducers().values()) {
-                    entries.put(entry.producerId(), EntryCopies.of(entry));
+            for (ProducerStateEntry entry : producers().values()) {
+                if (entries.put(entry.producerId(), EntryCopies.of(entry)) != null) {
+                    throw new AssertionError("the map has two entries of " + entry);
                 }
             }
         }
@@ -363,8 +370,8 @@ public final class AnyLog implements Log {
         Map<?, ?> map = view instanceof scala.collection.Map<?, ?> scala
                 ? CollectionConverters.asJava(scala)
                 : (Map<?, ?>) view;
-        if (map.size() != producerIdCount()) {
-            throw new AssertionError("the cleaner sees " + map.size() + " of " + producerIdCount() + " entries");
+        if (map.size() != entryCount()) {
+            throw new AssertionError("the cleaner sees " + map.size() + " of " + entryCount() + " entries");
         }
         return producerIds.stream().map(id -> id + ": " + map.get(id)).toList();
     }

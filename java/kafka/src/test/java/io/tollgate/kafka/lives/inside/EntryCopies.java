@@ -1,10 +1,7 @@
 package io.tollgate.kafka.lives.inside;
 
-import static io.tollgate.kafka.pack.PackedEntry.FIELDS;
-
 import io.tollgate.kafka.lives.Entry;
 import io.tollgate.kafka.lives.Entry.Batch;
-import io.tollgate.kafka.pack.PackedEntry;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,15 +35,5 @@ final class EntryCopies {
         long transactionOffset = entry.currentTxnFirstOffset().orElse(-1);
         return new Entry(
                 entry.producerEpoch(), entry.coordinatorEpoch(), entry.lastTimestamp(), transactionOffset, batches);
-    }
-
-    static Entry of(PackedEntry entry) {
-        List<Batch> batches = new ArrayList<>();
-        long[] numbers = entry.batches();
-        for (int at = 0; at < numbers.length; at += FIELDS) {
-            batches.add(new Batch((int) numbers[at], numbers[at + 1], (int) numbers[at + 2], numbers[at + 3]));
-        }
-        return new Entry(
-                entry.epoch(), entry.coordinatorEpoch(), entry.lastTimeMs(), entry.transactionOffset(), batches);
     }
 }

@@ -117,11 +117,6 @@ final class Leader extends FakeBroker implements HeapAdapter, Coordinator, Quota
     }
 
     @Override
-    public boolean isCatchingUp(ProducerState log) {
-        return false;
-    }
-
-    @Override
     public boolean mayLead(ProducerState log) {
         return true;
     }
