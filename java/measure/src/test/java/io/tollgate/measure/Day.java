@@ -9,13 +9,20 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /**
- * The batches of PagerDuty's flood. Each producer writes one record to one of 20 partitions, and
- * the records have the times of 4.2 million producers an hour. At each offset, each partition has a
- * new producer.
+ * The batches of PagerDuty's flood. Each producer writes one record to one partition, and the
+ * records have the times of 4.2 million producers an hour. At each offset, each partition has a new
+ * producer.
  */
-public record Day(long firstTimeMs) implements Serializable {
-    static final String TOPIC = "flooded";
-    static final int PARTITIONS = 20;
+public record Day(String topic, int partitions, Ids ids, long firstTimeMs) implements Serializable {
+    /** The order of the producer IDs. Kafka hands out ascending ones, but clients can send any. */
+    public enum Ids {
+        ASCENDING,
+        RANDOM
+    }
+
+    /** The least mean gap between the IDs in a partition. IDs without gaps would pack too well. */
+    private static final int LEAST_ID_GAP = 20;
+
     private static final long PER_HOUR = 4_200_000;
     private static final long FIRST_ID = 1_000_000;
 
@@ -27,9 +34,9 @@ public record Day(long firstTimeMs) implements Serializable {
     private static final int LAST_TIME_AT = 35;
     private static final int PRODUCER_ID_AT = 43;
 
-    /** The last of so many producers gets the present time. */
-    static Day endingNow(long producers) {
-        return new Day(System.currentTimeMillis() - msFor(producers));
+    /** Returns a flood in which the last of so many producers gets the present time. */
+    static Day endingNow(String topic, int partitions, Ids ids, long producers) {
+        return new Day(topic, partitions, ids, System.currentTimeMillis() - msFor(producers));
     }
 
     private static long msFor(long producers) {
@@ -45,11 +52,13 @@ public record Day(long firstTimeMs) implements Serializable {
     /** Makes a blank batch the one that this partition has at this offset. */
     void fill(ByteBuffer batch, int partition, long offset) {
         // Which partition gets which of the producers is a matter of chance.
-        int turn = new SplittableRandom(offset).nextInt(PARTITIONS);
-        long producer = offset * PARTITIONS + (partition + turn) % PARTITIONS;
-        long timeMs = firstTimeMs + msFor(producer);
+        int gap = Math.max(LEAST_ID_GAP, partitions);
+        int turn = new SplittableRandom(offset).nextInt(gap);
+        long number = offset * gap + (partition + turn) % gap;
+        long id = ids == Ids.RANDOM ? new SplittableRandom(number).nextLong() >>> 1 : FIRST_ID + number;
+        long timeMs = firstTimeMs + msFor(number * partitions / gap);
         batch.putLong(FIRST_TIME_AT, timeMs).putLong(LAST_TIME_AT, timeMs);
-        batch.putLong(PRODUCER_ID_AT, FIRST_ID + producer);
+        batch.putLong(PRODUCER_ID_AT, id);
         CRC32C checksum = new CRC32C();
         checksum.update(batch.position(CHECKED_FROM));
         batch.putInt(CHECKSUM_AT, (int) checksum.getValue());

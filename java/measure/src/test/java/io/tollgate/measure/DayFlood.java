@@ -1,6 +1,9 @@
 package io.tollgate.measure;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.Topics;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -9,6 +12,9 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.LongStream;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -18,8 +24,6 @@ import org.apache.kafka.common.protocol.Errors;
  * leave the processors to the broker.
  */
 final class DayFlood implements AutoCloseable {
-    static final int PARTITIONS = Day.PARTITIONS;
-    private static final String TOPIC = Day.TOPIC;
     /** A version whose answers have a fixed layout. */
     private static final short VERSION = 7;
     /** So few that their answers fit into the socket's buffer. */
@@ -27,27 +31,47 @@ final class DayFlood implements AutoCloseable {
 
     private static final int PATIENCE_MS = 120_000;
 
-    /** An answer begins with its correlation ID, a topic, and the number of partitions. */
-    private static final int ANSWER_HEAD = 4 + 4 + 2 + TOPIC.length() + 4;
+    /** An answer begins with its correlation ID, a topic's name, and the number of partitions. */
+    private static final int ANSWER_HEAD_WITHOUT_NAME = 4 + 4 + 2 + 4;
     /** A partition's number, error code, offset, append time and first offset. */
     private static final int ANSWER_ROW = 4 + 2 + 8 + 8 + 8;
 
-    private final Socket socket;
-    private final DataInputStream in;
-    private final ByteBuffer frame = ByteBuffer.allocate(4_096);
-    private final List<ByteBuffer> batches = new ArrayList<>();
+    private final BrokerProcess broker;
     private final Day day;
+    private final ByteBuffer frame;
+    private final List<ByteBuffer> batches = new ArrayList<>();
+    /** Draws the retries. A retry unpacks its entry, so each sample needs other producers. */
+    private final SplittableRandom random = new SplittableRandom(1);
+
+    private Socket socket;
+    private DataInputStream in;
     private long requests;
 
-    /**
-     * Creates the topic.
-     *
-     * @param producers of the whole flood, whose last record gets the present time
-     */
+    /** Creates a topic of 20 partitions, for a flood of so many producers with ascending IDs. */
     DayFlood(BrokerProcess broker, long producers) throws IOException, InterruptedException {
-        broker.createTopic(TOPIC, PARTITIONS);
-        day = Day.endingNow(producers);
+        this(broker, Day.endingNow("flooded", 20, Day.Ids.ASCENDING, producers));
+    }
+
+    /** Creates the day's topic. */
+    DayFlood(BrokerProcess broker, Day day) throws IOException, InterruptedException {
+        this.broker = broker;
+        this.day = day;
+        broker.createTopic(day.topic(), day.partitions());
+        frame = ByteBuffer.allocate(1_024 + 128 * day.partitions());
         buildFrame();
+        connect();
+    }
+
+    /** Connects again after a restart of the broker, once it serves the topic. */
+    void reconnect() throws IOException, InterruptedException {
+        socket.close();
+        try (Admin admin = broker.admin()) {
+            Topics.awaitLeaders(admin, day.topic(), day.partitions());
+        }
+        connect();
+    }
+
+    private void connect() throws IOException {
         socket = new Socket("127.0.0.1", broker.port());
         socket.setTcpNoDelay(true);
         socket.setSoTimeout(PATIENCE_MS);
@@ -61,9 +85,9 @@ final class DayFlood implements AutoCloseable {
         putString("flood");
         // No transactional ID, and one topic.
         frame.putShort(none).putShort(acks).putInt(PATIENCE_MS).putInt(1);
-        putString(TOPIC);
-        frame.putInt(PARTITIONS);
-        for (int partition = 0; partition < PARTITIONS; partition++) {
+        putString(day.topic());
+        frame.putInt(day.partitions());
+        for (int partition = 0; partition < day.partitions(); partition++) {
             ByteBuffer batch = Day.blankBatch();
             frame.putInt(partition).putInt(batch.remaining());
             batches.add(frame.slice(frame.position(), batch.remaining()));
@@ -77,12 +101,12 @@ final class DayFlood implements AutoCloseable {
     }
 
     long sent() {
-        return requests * PARTITIONS;
+        return requests * day.partitions();
     }
 
     /** Starts so many more producers, rounded down to whole requests. */
     void send(long producers) throws IOException {
-        long end = requests + producers / PARTITIONS;
+        long end = requests + producers / day.partitions();
         long posted = requests;
         for (; requests < end; requests++) {
             while (posted < Math.min(end, requests + IN_FLIGHT)) {
@@ -97,27 +121,37 @@ final class DayFlood implements AutoCloseable {
      * faster.
      */
     void replicate(LogProbeMBean probe, long producers) {
-        long end = requests + producers / PARTITIONS;
+        long end = requests + producers / day.partitions();
         probe.replicate(day, requests, end);
         requests = end;
     }
 
     /**
-     * Sends requests again: the first, the last, and others evenly between them.
-     *
-     * @return the number of batches, all of which the broker has recognised
+     * As {@link #replicate}, beside another writer in the first partition. Returns that writer's
+     * longest wait outside a roll, in milliseconds. The flood must have begun.
      */
-    long retry(int samples) throws IOException {
-        for (int i = 0; i < samples; i++) {
-            long request = i * (requests - 1) / (samples - 1);
+    double replicateBesideWriter(LogProbeMBean probe, long producers) throws Exception {
+        long from = requests;
+        requests += producers / day.partitions();
+        return probe.replicateBesideWriter(day, from, requests);
+    }
+
+    /** Sends the first, the last and random other requests again. Each must be recognised. */
+    void retry(int samples) throws IOException {
+        LongStream all = LongStream.concat(LongStream.of(0, requests - 1), random.longs(samples - 2, 0, requests));
+        for (long request : all.toArray()) {
             post(request);
             receive(request);
         }
-        return (long) samples * PARTITIONS;
+    }
+
+    /** Appends random batches again inside the broker. Each must be recognised. */
+    void retryInside(LogProbeMBean probe, int retries) throws IOException {
+        assertEquals(retries, probe.retry(day, requests, retries, random.nextLong()), "recognised retries");
     }
 
     private void post(long request) throws IOException {
-        for (int partition = 0; partition < PARTITIONS; partition++) {
+        for (int partition = 0; partition < day.partitions(); partition++) {
             day.fill(batches.get(partition), partition, request);
         }
         socket.getOutputStream().write(frame.array(), 0, frame.position());
@@ -126,7 +160,8 @@ final class DayFlood implements AutoCloseable {
     private void receive(long request) throws IOException {
         ByteBuffer answer = ByteBuffer.allocate(in.readInt());
         in.readFully(answer.array());
-        for (int at = ANSWER_HEAD; at < ANSWER_HEAD + PARTITIONS * ANSWER_ROW; at += ANSWER_ROW) {
+        int head = ANSWER_HEAD_WITHOUT_NAME + day.topic().length();
+        for (int at = head; at < head + day.partitions() * ANSWER_ROW; at += ANSWER_ROW) {
             Errors error = Errors.forCode(answer.getShort(at + 4));
             long offset = answer.getLong(at + 4 + 2);
             if (error != Errors.NONE || offset != request) {

@@ -46,7 +46,8 @@ record DocsPart(String page, String target) {
         return text.replaceAll("(.{1," + COLUMNS + "})( |$)", "$1\n");
     }
 
-    private static String show(List<List<String>> rows) {
+    /** Shows a table whose first column holds words, and returns its text. */
+    static String show(List<List<String>> rows) {
         StringBuilder text = new StringBuilder();
         table(text, rows, 1);
         ClientRun.tell("%s", text);

@@ -14,11 +14,6 @@ import io.tollgate.measure.OneShots.Shape;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +27,9 @@ class HeapBytes {
     /** How far PackedBytes may be from the histogram. */
     private static final double TOLERANCE = 0.1;
 
+    /** A million entries are within this heap's stock limit, so none of them moves to disk. */
+    private static final int HEAP_MB = 512;
+
     private static final double MIB = 1 << 20;
 
     /** Bytes for each entry. */
@@ -41,7 +39,7 @@ class HeapBytes {
     void a_packed_entry_takes_at_most_16_bytes(@TempDir Path directory) throws Exception {
         List<Row> rows = new ArrayList<>();
         try (Probed stock = Probed.stock(directory);
-                Probed guarded = Probed.guarded(directory)) {
+                Probed guarded = new Probed(Guarded.broker("heap-bytes").heapMb(HEAP_MB), directory)) {
             // What the first use of this code allocates belongs to no entry.
             measure(stock, guarded, "warm-up", Shape.QUIET, MILLION / 5);
             for (Shape shape : Shape.values()) {
@@ -72,11 +70,12 @@ class HeapBytes {
     private static Row measure(Probed stock, Probed guarded, String topic, Shape shape, int entries) throws Exception {
         double stockBytes = stockBytes(stock, topic, shape, entries) / entries;
         BrokerProcess broker = guarded.broker();
-        setShare(broker, 0.25);
+        Probed.setShare(broker, 0.25, HEAP_MB);
         broker.createTopic(topic, 1);
         fill(guarded, topic, shape, entries);
         packNearlyAll(broker, entries);
         long packed = Guarded.total(broker, "PackedEntries");
+        assertEquals(0, Guarded.total(broker, "StoredEntries"));
         long counted = Guarded.total(broker, "PackedBytes");
         double packedBytes = bytesThatExpire(guarded, topic) - (entries - packed) * stockBytes;
         Eventually.assertEquals(0L, () -> Guarded.total(broker, "PackedEntries"));
@@ -122,7 +121,7 @@ class HeapBytes {
     private static void packNearlyAll(BrokerProcess broker, int entries) throws Exception {
         Eventually.assertAbove(0, () -> Guarded.total(broker, "PackedEntries"));
         double each = (double) Guarded.total(broker, "PackedBytes") / Guarded.total(broker, "PackedEntries");
-        setShare(broker, 1.1 * each * entries / (Probed.GUARDED_HEAP_MB * MIB));
+        Probed.setShare(broker, 1.1 * each * entries / (HEAP_MB * MIB), HEAP_MB);
         Eventually.assertAtMost(
                 0, () -> Guarded.total(broker, "HeapUsedBytes") - Guarded.total(broker, "HeapBudgetBytes"));
     }
@@ -140,21 +139,5 @@ class HeapBytes {
         try (Jmx jmx = side.broker().openJmx()) {
             return jmx.live();
         }
-    }
-
-    private static void setShare(BrokerProcess broker, double share) throws Exception {
-        ConfigEntry entry = new ConfigEntry("producer.id.quota.heap.share", Double.toString(share));
-        try (Admin admin = broker.admin()) {
-            admin.incrementalAlterConfigs(Map.of(
-                            new ConfigResource(ConfigResource.Type.BROKER, ""),
-                            List.of(new AlterConfigOp(entry, AlterConfigOp.OpType.SET))))
-                    .all()
-                    .get();
-        }
-        double budget = share * Probed.GUARDED_HEAP_MB * MIB;
-        Eventually.assertThat(
-                "a budget of " + budget,
-                () -> Guarded.total(broker, "HeapBudgetBytes"),
-                bytes -> Math.abs(bytes - budget) < 2);
     }
 }

@@ -10,131 +10,137 @@ import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.client.ClientRun;
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
+import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Sends PagerDuty's whole day to a broker whose agent has no setting, on the smallest heap that
- * keeps it all.
- *
- * <p>The packed state must stay below the budget. Above it, this fast flood might still lose
- * nothing, but a real day would forget idle entries. So a short flood first measures the bytes of
- * an entry, and the heap follows from them.
+ * Sends PagerDuty's whole day into one partition of a broker with 128 MiB of heap, whose agent has
+ * no setting. The baseline gets the same flood, until it first forgets a producer.
  */
 class HeapDay {
     private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-day");
     private static final long DAY = 100_000_000;
     private static final long PRODUCERS = Long.getLong("tollgate.day.producers", DAY);
-    private static final long TRIAL_PRODUCERS = 1_000_000;
-    private static final double DEFAULT_SHARE = 0.25;
-    /** Larger IDs and offsets take a few more bytes in each block. */
-    private static final double MARGIN = 1.03;
+    private static final int HEAP_MB = 128;
+    private static final String TOPIC = "flooded";
 
-    private static final int LEAST_HEAP_MB = 128;
-    private static final int STEPS = 100;
-    /** This part of each step comes over the network. All of the day would take an hour. */
-    private static final int SENT_DIVISOR = 50;
+    /** The producers between two checks of the broker. */
+    private static final long STEP = 1_000_000;
+    /** The producers of a step that come over the network. All of the day would take an hour. */
+    private static final long SENT_IN_STEP = 1_000;
 
-    private static final int RETRIED_REQUESTS = 1_000;
+    private static final int RETRIES = 10_000;
     private static final double MIB = 1 << 20;
 
+    /**
+     * @param kept the producers at the last check at which none was forgotten or refused
+     * @param longestWaitMs of another writer, outside a roll
+     */
+    private record Flooded(long kept, double longestWaitMs) {}
+
     @Test
-    @Timeout(value = 3, unit = TimeUnit.HOURS)
     void a_whole_day_of_the_flood_is_kept(@TempDir Path directory) throws Exception {
-        int heapMb = Integer.getInteger("tollgate.heap.mb", 0);
-        if (heapMb == 0) {
-            heapMb = smallestHeapMb();
+        Flooded ofBaseline;
+        try (Probed baseline = new Probed(forDay(Probed.baseline("heap-day")), directory);
+                DayFlood flood = new DayFlood(baseline.broker(), day())) {
+            ofBaseline = send(baseline, flood);
         }
-        GcLog gcLog = new GcLog(directory.resolve("gc.log"));
-        try (Probed probed = new Probed(broker(heapMb).jvmArgument(gcLog.option()), directory);
-                DayFlood flood = new DayFlood(probed.broker(), PRODUCERS)) {
-            BrokerProcess broker = probed.broker();
-            gcLog.skipToNow();
-            double minutes = send(probed, flood);
-            long retries = flood.retry(RETRIED_REQUESTS);
-            GcLog.Pauses pauses = gcLog.read();
-            assertEquals(flood.sent(), broker.producerIdCount());
-            assertFits(broker);
-            String state = format(
-                    "With %,d MiB of heap, the broker took %,d producers in %.0f minutes, and refused and forgot"
-                            + " none. It packed %,d entries into %.2f bytes each: %,.0f MiB, of a budget of %,.0f MiB."
-                            + " The live heap was %,.0f MiB.",
-                    heapMb,
-                    flood.sent(),
-                    minutes,
-                    Guarded.total(broker, "PackedEntries"),
-                    bytesEach(broker),
-                    Guarded.total(broker, "PackedBytes") / MIB,
-                    Guarded.total(broker, "HeapBudgetBytes") / MIB,
-                    liveMb(broker));
-            String text = format(
-                    "%s It recognised all %,d batches that were sent again. The median pause was %,.0f ms and the"
-                            + " longest %,.0f ms, with %d full collections.",
-                    state, retries, pauses.quantile(0.5), pauses.quantile(1), pauses.full());
+        try (Probed guarded = new Probed(forDay(Guarded.broker("heap-day")), directory);
+                DayFlood flood = new DayFlood(guarded.broker(), day())) {
+            BrokerProcess broker = guarded.broker();
+            Flooded flooded = send(guarded, flood);
+            assertEquals(PRODUCERS, flooded.kept());
+            assertAllKept(broker, flood);
+            double liveMb = liveMb(broker);
+            double storeMb = Guarded.total(broker, "StoreBytes") / MIB;
+
+            guarded.kill();
+            double recoveryS = start(broker, flood);
+            assertAllKept(broker, flood);
+
+            guarded.stop();
+            double startS = start(broker, flood);
+            assertAllKept(broker, flood);
+            Took roll = guarded.medianRoll(TOPIC);
+            Probed.assertNothingLost(broker);
+
+            String table = DocsPart.show(List.of(
+                    List.of(format("%d MiB of heap", HEAP_MB), Probed.BASELINE, "with the store", "aim"),
+                    List.of(
+                            "producers, with none refused or forgotten",
+                            format("%,d", ofBaseline.kept()),
+                            format("%,d", flooded.kept()),
+                            format("%,d", DAY)),
+                    List.of(
+                            "longest wait of another writer, outside a roll, ms",
+                            format("%.0f", ofBaseline.longestWaitMs()),
+                            format("%.0f", flooded.longestWaitMs()),
+                            "50")));
+            String text = DocsPart.wrap(format(
+                    "The live heap was %.0f MiB, and the store took %,.0f MiB of disk. The broker recognised all of %,d"
+                            + " retries after the flood, after `kill -9` and after a clean restart. Those starts took"
+                            + " %.0f and %.0f s. A roll with all entries then took %,.0f ms, and %,.0f ms of CPU time.",
+                    liveMb, storeMb, RETRIES, recoveryS, startS, roll.ms(), roll.cpuMs()));
+            ClientRun.tell("%s", text);
             if (PRODUCERS == DAY) {
-                PART.writeParagraph(text);
-            } else {
-                ClientRun.tell("%s", DocsPart.wrap(text));
+                PART.write(table + "\n" + text);
             }
         }
     }
 
-    private static int smallestHeapMb() throws Exception {
-        try (BrokerProcess broker = broker(LEAST_HEAP_MB).start();
-                DayFlood flood = new DayFlood(broker, TRIAL_PRODUCERS)) {
-            flood.send(TRIAL_PRODUCERS);
-            double each = bytesEach(broker);
-            int heapMb = Math.max(LEAST_HEAP_MB, heapMb(PRODUCERS, each));
-            ClientRun.tell(
-                    "  %.2f bytes for each entry: a day needs %,d MiB of heap, this run gets %,d",
-                    each, heapMb(DAY, each), heapMb);
-            return heapMb;
-        }
+    private static Day day() {
+        return Day.endingNow(TOPIC, 1, Day.Ids.ASCENDING, PRODUCERS);
     }
 
-    private static int heapMb(long producers, double bytesEach) {
-        return (int) Math.ceil(MARGIN * producers * bytesEach / DEFAULT_SHARE / MIB);
-    }
-
-    private static BrokerBuilder broker(int heapMb) {
-        return Guarded.broker("heap-day")
-                .asInProduction()
-                .heapMb(heapMb)
+    private static BrokerBuilder forDay(BrokerBuilder builder) {
+        return builder.heapMb(HEAP_MB)
                 // The first records' times are nearly a day old, and must outlast the run.
                 .property("producer.id.expiration.ms", "172800000")
                 // The day has 7 GB of records. Entries stay when their records are deleted.
-                .property("log.segment.bytes", "67108864")
                 .property("log.retention.bytes", "1")
-                .property("log.retention.check.interval.ms", "30000");
+                .property("log.retention.check.interval.ms", "10000")
+                .property("log.segment.delete.delay.ms", "10000")
+                // A real day would have a checkpoint soon after each roll. Without it, a recovery
+                // replays several segments.
+                .property("log.flush.offset.checkpoint.interval.ms", "2000")
+                // The broker is its own controller, which a recovery keeps waiting.
+                .property("initial.broker.registration.timeout.ms", "600000");
     }
 
-    /** @return the minutes that it took */
-    private static double send(Probed probed, DayFlood flood) throws Exception {
-        BrokerProcess broker = probed.broker();
-        long start = System.nanoTime();
-        for (int step = 1; step <= STEPS; step++) {
-            flood.send(PRODUCERS / STEPS / SENT_DIVISOR);
-            flood.replicate(probed.probe(), PRODUCERS * step / STEPS - flood.sent());
-            assertFits(broker);
+    /** Sends the day, but stops once the agent has forgotten or refused a producer. */
+    private static Flooded send(Probed side, DayFlood flood) throws Exception {
+        BrokerProcess broker = side.broker();
+        long startNanos = System.nanoTime();
+        Flooded flooded = new Flooded(0, 0);
+        while (flood.sent() < PRODUCERS) {
+            long end = Math.min(PRODUCERS, flood.sent() + STEP);
+            flood.send(Math.min(SENT_IN_STEP, end - flood.sent()));
+            double waitMs = flood.replicateBesideWriter(side.probe(), end - flood.sent());
             ClientRun.tell(
-                    "  %,d producers in %.0f s, %.2f bytes for each packed entry",
-                    flood.sent(), (System.nanoTime() - start) / 1e9, bytesEach(broker));
+                    "  %,d producers in %.0f s; another writer waited up to %.0f ms",
+                    end, (System.nanoTime() - startNanos) / 1e9, waitMs);
+            if (Guarded.total(broker, "Forgotten") > 0 || Guarded.total(broker, "HeapStep") > 0) {
+                break;
+            }
+            flooded = new Flooded(end, Math.max(flooded.longestWaitMs(), waitMs));
         }
-        return (System.nanoTime() - start) / 60e9;
+        return flooded;
     }
 
-    private static void assertFits(BrokerProcess broker) throws Exception {
+    /** Starts the broker again, and returns the seconds until it serves the topic. */
+    private static double start(BrokerProcess broker, DayFlood flood) throws Exception {
+        long startNanos = System.nanoTime();
+        broker.start();
+        flood.reconnect();
+        return (System.nanoTime() - startNanos) / 1e9;
+    }
+
+    private static void assertAllKept(BrokerProcess broker, DayFlood flood) throws Exception {
+        assertEquals(PRODUCERS, broker.producerIdCount());
+        assertTrue(Guarded.total(broker, "StoredEntries") > 0, "no entry is on disk");
+        flood.retry(RETRIES);
         Probed.assertNothingLost(broker);
-        assertEquals(0, Guarded.total(broker, "HeapStep"));
-        long packed = Guarded.total(broker, "PackedBytes");
-        long budget = Guarded.total(broker, "HeapBudgetBytes");
-        assertTrue(packed <= budget, packed + " packed bytes are more than the budget of " + budget);
-    }
-
-    private static double bytesEach(BrokerProcess broker) throws Exception {
-        return (double) Guarded.total(broker, "PackedBytes") / Math.max(1, Guarded.total(broker, "PackedEntries"));
     }
 
     private static double liveMb(BrokerProcess broker) throws Exception {

@@ -10,14 +10,8 @@ import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.RawProducer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
-import java.util.stream.Stream;
-import javax.management.JMException;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -126,11 +120,11 @@ class HeapFloodCost {
     private static List<String> measure(
             Shape shape, BrokerProcess stock, Flood ofStock, BrokerProcess guarded, Flood ofGuarded) throws Exception {
         sendInTurns(List.of(ofStock, ofGuarded), shape.producers);
-        Map<Path, Long> stockBefore = threadNs(stock);
-        Map<Path, Long> guardedBefore = threadNs(guarded);
+        CpuTime ofStockBroker = new CpuTime(stock);
+        CpuTime ofGuardedBroker = new CpuTime(guarded);
         sendInTurns(List.of(ofStock, ofGuarded), shape.producers);
-        double stockUs = spentNs(stock, stockBefore) / 1e3 / shape.producers;
-        double guardedUs = spentNs(guarded, guardedBefore) / 1e3 / shape.producers;
+        double stockUs = ofStockBroker.nanos() / 1e3 / shape.producers;
+        double guardedUs = ofGuardedBroker.nanos() / 1e3 / shape.producers;
 
         assertEquals(2L * shape.producers, guarded.producerIdCount());
         assertTrue(Guarded.total(guarded, "PackedEntries") > shape.producers);
@@ -145,34 +139,5 @@ class HeapFloodCost {
             both.get(turn % 2).send(producers / TURNS);
             both.get(1 - turn % 2).send(producers / TURNS);
         }
-    }
-
-    private static long spentNs(BrokerProcess broker, Map<Path, Long> before) throws IOException, JMException {
-        return threadNs(broker).entrySet().stream()
-                .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L))
-                .sum();
-    }
-
-    /** Without the compiler's threads, whose work ends. Only Linux has these files. */
-    private static Map<Path, Long> threadNs(BrokerProcess broker) throws IOException, JMException {
-        Object pid = broker.attribute("java.lang:type=Runtime", "Pid");
-        Map<Path, Long> times = new HashMap<>();
-        try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid, "task"))) {
-            for (Path thread : threads.toList()) {
-                try {
-                    if (!Files.readString(thread.resolve("comm")).matches("(?s)(C1 |C2 |Sweeper).*")) {
-                        times.put(
-                                thread,
-                                Long.parseLong(Files.readString(thread.resolve("schedstat"))
-                                        .split(" ")[0]));
-                    }
-                } catch (IOException e) {
-                    if (Files.exists(thread)) {
-                        throw e;
-                    }
-                }
-            }
-        }
-        return times;
     }
 }

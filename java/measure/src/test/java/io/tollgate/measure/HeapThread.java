@@ -18,7 +18,7 @@ class HeapThread {
     private static final int TOPICS = 8;
     private static final int PARTITIONS = 500;
     private static final int PRODUCERS = 10;
-    /** The thread visits each log once in a sixteenth of the least idle time. */
+    /** The thread visits each log once in a sixteenth of its window of 15 minutes. */
     private static final long ROUND_MS = 900_000 / 16;
 
     private static final long SETTLE_MS = 15_000;
@@ -63,7 +63,7 @@ class HeapThread {
     }
 
     private static Path thread(BrokerProcess broker, String name) throws Exception {
-        Path tasks = Path.of("/proc/" + broker.attribute("java.lang:type=Runtime", "Pid") + "/task");
+        Path tasks = Proc.of(broker).resolve("task");
         try (Stream<Path> all = Files.list(tasks)) {
             for (Path task : all.toList()) {
                 if (Files.readString(task.resolve("comm")).strip().equals(name)) {

@@ -1,16 +1,23 @@
 package io.tollgate.measure;
 
 import java.io.IOException;
+import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
 import java.lang.reflect.Field;
+import java.util.List;
 import java.util.Map;
+import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReentrantLock;
 import javax.management.JMException;
 import javax.management.ObjectName;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -22,14 +29,20 @@ public final class LogProbe implements LogProbeMBean {
     private static final int BATCHES_AT_ONCE = 100;
     private static final int PATIENCE_S = 120;
     private static final byte[] VALUE = new byte[100];
+    private static final List<GarbageCollectorMXBean> COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans();
     private static final LogProbe PROBE = register();
 
     private record Loaded(UnifiedLog log, Took took) {}
 
-    private final Map<String, Loaded> logs = new ConcurrentHashMap<>();
-    private final Map<Integer, UnifiedLog> logsOfDay = new ConcurrentHashMap<>();
+    private final Map<TopicPartition, Loaded> logs = new ConcurrentHashMap<>();
     /** By topic: the batches that its steady producers have written. */
     private final Map<String, Integer> steadyBatches = new ConcurrentHashMap<>();
+
+    /**
+     * Held by the other writer during its append, and the flood waits for it. Kafka's lock is not
+     * fair, so a flood without a network's pauses would starve that writer on any broker.
+     */
+    private final Lock otherWriter = new ReentrantLock(true);
 
     private long nextFloodId = 2_000_000_000;
 
@@ -45,19 +58,20 @@ public final class LogProbe implements LogProbeMBean {
 
     public static void loaded(Object log, Took took) {
         UnifiedLog loaded = (UnifiedLog) log;
-        PROBE.logs.put(loaded.topicPartition().topic(), new Loaded(loaded, took));
-        if (loaded.topicPartition().topic().equals(Day.TOPIC)) {
-            PROBE.logsOfDay.put(loaded.topicPartition().partition(), loaded);
-        }
+        PROBE.logs.put(loaded.topicPartition(), new Loaded(loaded, took));
     }
 
     private UnifiedLog log(String topic) {
-        return logs.get(topic).log();
+        return log(topic, 0);
+    }
+
+    private UnifiedLog log(String topic, int partition) {
+        return logs.get(new TopicPartition(topic, partition)).log();
     }
 
     @Override
     public Took load(String topic) {
-        return logs.get(topic).took();
+        return logs.get(new TopicPartition(topic, 0)).took();
     }
 
     @Override
@@ -72,11 +86,77 @@ public final class LogProbe implements LogProbeMBean {
     @Override
     public void replicate(Day day, long from, long to) {
         for (long next = from; next < to; next += BATCHES_AT_ONCE) {
-            for (int partition = 0; partition < Day.PARTITIONS; partition++) {
-                UnifiedLog log = logsOfDay.get(partition);
+            for (int partition = 0; partition < day.partitions(); partition++) {
+                UnifiedLog log = log(day.topic(), partition);
+                otherWriter.lock();
+                otherWriter.unlock();
                 log.appendAsFollower(day.fetched(partition, next, Math.min(to, next + BATCHES_AT_ONCE)), epoch(log));
             }
         }
+    }
+
+    @Override
+    public double replicateBesideWriter(Day day, long from, long to) throws Exception {
+        AtomicBoolean isOver = new AtomicBoolean();
+        FutureTask<Double> writer = new FutureTask<>(() -> longestAppendMs(day, isOver));
+        new Thread(writer, "probe-writer").start();
+        try {
+            replicate(day, from, to);
+        } finally {
+            isOver.set(true);
+        }
+        return writer.get(PATIENCE_S, TimeUnit.SECONDS);
+    }
+
+    /** Repeats the day's first batch, because a new one would take an offset of the flood. */
+    private double longestAppendMs(Day day, AtomicBoolean isOver) throws IOException, InterruptedException {
+        UnifiedLog log = log(day.topic());
+        long segment = log.activeSegment().baseOffset();
+        double longestMs = 0;
+        while (!isOver.get()) {
+            // A roll adds its segment before it writes the snapshot, so this is read an append early.
+            long earlierSegment = segment;
+            segment = log.activeSegment().baseOffset();
+            Thread.sleep(1);
+            MemoryRecords batch = day.fetched(0, 0, 1);
+            long collectorMs = collectorMs();
+            long startNanos = System.nanoTime();
+            otherWriter.lock();
+            try {
+                log.appendAsLeader(batch, epoch(log));
+            } finally {
+                otherWriter.unlock();
+            }
+            double ms = (System.nanoTime() - startNanos) / 1e6 - (collectorMs() - collectorMs);
+            if (log.activeSegment().baseOffset() == earlierSegment) {
+                longestMs = Math.max(longestMs, ms);
+            }
+        }
+        return longestMs;
+    }
+
+    private static long collectorMs() {
+        return COLLECTORS.stream()
+                .mapToLong(GarbageCollectorMXBean::getCollectionTime)
+                .sum();
+    }
+
+    @Override
+    public int retry(Day day, long belowOffset, int retries, long seed) throws IOException {
+        SplittableRandom random = new SplittableRandom(seed);
+        int recognised = 0;
+        for (int i = 0; i < retries; i++) {
+            int partition = random.nextInt(day.partitions());
+            long offset = random.nextLong(belowOffset);
+            UnifiedLog log = log(day.topic(), partition);
+            MemoryRecords batch = day.fetched(partition, offset, offset + 1);
+            // A client's batch begins at offset 0.
+            batch.buffer().putLong(0, 0);
+            if (log.appendAsLeader(batch, epoch(log)).firstOffset() == offset) {
+                recognised++;
+            }
+        }
+        return recognised;
     }
 
     @Override
@@ -113,9 +193,9 @@ public final class LogProbe implements LogProbeMBean {
     }
 
     @Override
-    public Waits floodBeside(String topic, int producers, String otherTopic, Neighbour other) throws Exception {
+    public long floodBeside(String topic, int producers, String otherTopic, Neighbour other) throws Exception {
         ManagementFactory.getThreadMXBean().setThreadContentionMonitoringEnabled(true);
-        FutureTask<Waits> flood = new FutureTask<>(() -> flood(log(topic), producers));
+        FutureTask<Long> flood = new FutureTask<>(() -> flood(log(topic), producers));
         Field lock = UnifiedLog.class.getDeclaredField("lock");
         lock.setAccessible(true);
         synchronized (other == Neighbour.IS_LOCKED ? lock.get(log(otherTopic)) : new Object()) {
@@ -128,9 +208,7 @@ public final class LogProbe implements LogProbeMBean {
         }
     }
 
-    private Waits flood(UnifiedLog log, int producers) throws IOException {
-        Took start = Took.now();
-        long atStartMs = waitedMs();
+    private long flood(UnifiedLog log, int producers) throws IOException {
         long longestMs = 0;
         for (int sent = 0; sent < producers; sent += BATCHES_AT_ONCE) {
             long beforeMs = waitedMs();
@@ -139,7 +217,7 @@ public final class LogProbe implements LogProbeMBean {
             }
             longestMs = Math.max(longestMs, waitedMs() - beforeMs);
         }
-        return new Waits(longestMs, waitedMs() - atStartMs, Took.since(start));
+        return longestMs;
     }
 
     /** Leaves out collections, and the time in which the thread only lacked a processor. */

@@ -1,21 +1,36 @@
 package io.tollgate.measure;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.BuildTree;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.JMX;
 import javax.management.ObjectName;
 import javax.management.remote.JMXConnector;
 import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.common.config.ConfigResource;
 
 /** A broker with a {@link LogProbe}. */
 final class Probed implements AutoCloseable {
+    /** The commit whose agent has no store, and keeps packed entries in the heap. */
+    static final String BASELINE = "cb48d99a";
+
     static final int MILLION = 1_000_000;
     /** Enough for two million of Kafka's entries, and for a snapshot of one million. */
     static final int STOCK_HEAP_MB = 1_024;
@@ -35,6 +50,13 @@ final class Probed implements AutoCloseable {
                 .start();
     }
 
+    /** Builds a broker with the agent of {@link #BASELINE}. */
+    static BrokerBuilder baseline(String name) {
+        Path jar = BuildTree.repository().resolve("target/baseline/" + BASELINE + ".jar");
+        assertTrue(Files.exists(jar), jar + " is missing: make test-heap-cost builds it");
+        return BrokerProcess.builder(name + "-baseline").agent(jar);
+    }
+
     static Probed stock(Path directory) throws IOException, InterruptedException {
         return new Probed(BrokerProcess.builder("probed-stock").heapMb(STOCK_HEAP_MB), directory);
     }
@@ -48,6 +70,23 @@ final class Probed implements AutoCloseable {
         for (String attribute : new String[] {"Forgotten", "HeapRefusals", "Faults"}) {
             assertEquals(0, Guarded.total(broker, attribute), attribute);
         }
+    }
+
+    /** Changes the budget of a running broker with this heap, and waits until it applies. */
+    static void setShare(BrokerProcess broker, double share, int heapMb) throws Exception {
+        ConfigEntry entry = new ConfigEntry("producer.id.quota.heap.share", Double.toString(share));
+        try (Admin admin = broker.admin()) {
+            admin.incrementalAlterConfigs(Map.of(
+                            new ConfigResource(ConfigResource.Type.BROKER, ""),
+                            List.of(new AlterConfigOp(entry, AlterConfigOp.OpType.SET))))
+                    .all()
+                    .get();
+        }
+        double budget = share * heapMb * (1 << 20);
+        Eventually.assertThat(
+                "a budget of " + budget,
+                () -> Guarded.total(broker, "HeapBudgetBytes"),
+                bytes -> Math.abs(bytes - budget) < 2);
     }
 
     BrokerProcess broker() {
@@ -67,6 +106,19 @@ final class Probed implements AutoCloseable {
     void stop() throws IOException, InterruptedException {
         disconnect();
         broker.stop();
+    }
+
+    void kill() throws IOException {
+        disconnect();
+        broker.kill();
+    }
+
+    /** Rolls a log three times, and returns the roll with the median elapsed time. */
+    Took medianRoll(String topic) throws IOException, JMException {
+        return Stream.of(probe().roll(topic), probe().roll(topic), probe().roll(topic))
+                .sorted(Comparator.comparingDouble(Took::ms))
+                .toList()
+                .get(1);
     }
 
     private void disconnect() throws IOException {
