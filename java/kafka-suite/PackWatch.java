@@ -18,13 +18,14 @@ import org.junit.platform.launcher.TestIdentifier;
  */
 final class PackWatch implements TestExecutionListener {
     private static final long EVERY_MS = 20;
-    private static final String[] COUNTERS = {"Unpacked", "Forgotten", "HeapRefusals", "Faults"};
+    private static final String[] COUNTERS = {"Unpacked", "StoreWrittenBytes", "Forgotten", "HeapRefusals", "Faults"};
+    private static final String[] GAUGES = {"PackedEntries", "StoredEntries", "StoreBlocked"};
 
     private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
     private final Map<String, Long> latest = new TreeMap<>();
     private final Map<String, Long> totals = new TreeMap<>();
     private final Thread thread = new Thread(this::run, "pack-watch");
-    private boolean sawPacked;
+    private boolean sawStored;
 
     /** Call it before the first test. Kafka's tests complain of threads that begin later. */
     void start() {
@@ -45,9 +46,10 @@ final class PackWatch implements TestExecutionListener {
 
     private synchronized void read() {
         try {
-            long packed = highest("PackedEntries");
-            sawPacked |= packed > 0;
-            totals.merge("PackedEntries", packed, Math::max);
+            sawStored |= highest("StoredEntries") > 0;
+            for (String gauge : GAUGES) {
+                totals.merge(gauge, highest(gauge), Math::max);
+            }
             for (String counter : COUNTERS) {
                 // A counter of the JVM keeps its value between tests, and one of a broker does not.
                 long now = highest(counter);
@@ -77,8 +79,8 @@ final class PackWatch implements TestExecutionListener {
     @Override
     public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
         if (test.isTest()) {
-            totals.merge("TestsThatPacked", sawPacked ? 1L : 0L, Long::sum);
-            sawPacked = false;
+            totals.merge("TestsThatStored", sawStored ? 1L : 0L, Long::sum);
+            sawStored = false;
         }
     }
 
