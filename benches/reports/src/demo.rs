@@ -33,13 +33,14 @@ struct Guarded {
     #[serde(flatten)]
     broker: Broker,
     refused: u64,
-    forgotten: u64,
     packed_entries: u64,
     packed_bytes: u64,
+    stored_entries: u64,
+    store_bytes: u64,
     /// Whether the broker recognised a retry of the flood's first batch.
     retry_recognised: bool,
     well_behaved: Client,
-    /// The agent's log line about packing.
+    /// The agent's log lines about packing and about the move to disk.
     warning: String,
     /// `None` if the broker has failed.
     after_restart: Option<AfterRestart>,
@@ -113,6 +114,8 @@ struct Restarts {
 struct Sample {
     t: f64,
     producer_ids: Option<f64>,
+    /// The producer IDs on disk.
+    stored: Option<f64>,
     heap_after_gc_mb: Option<f64>,
     p99_ms: Option<f64>,
 }
@@ -128,11 +131,9 @@ pub fn write(directory: &Path) -> Result<(), String> {
 
 /// What the flood cost the clients of the guarded broker.
 fn price(guarded: &Guarded) -> String {
-    match (guarded.refused, guarded.forgotten) {
-        (0, 0) => "refused nobody and forgot nothing".to_owned(),
-        (refused, forgotten) => {
-            format!("refused {} requests and forgot {} IDs", thousands(refused), thousands(forgotten))
-        }
+    match guarded.refused {
+        0 => "refused nobody".to_owned(),
+        refused => format!("refused {} requests", thousands(refused)),
     }
 }
 
@@ -170,7 +171,10 @@ fn charts(results: &Results, samples: &Samples) -> Vec<Chart> {
     });
     heap.limits.push(("limit".to_owned(), f64::from(samples.load.heap_mb) * 1e6));
     let mut ids =
-        chart("Producer IDs in the memory of the broker", Unit::Number, 0.0, |sample| sample.producer_ids);
+        chart("Producer IDs that the broker knows", Unit::Number, 0.0, |sample| sample.producer_ids);
+    let points =
+        samples.guarded.samples.iter().filter_map(|sample| Some((sample.t, sample.stored?))).collect();
+    ids.lines.push(Line { name: "moved to disk".to_owned(), points });
     ids.limits.push(("Tollgate packs from here".to_owned(), samples.budget_entries as f64));
     vec![
         ids,
@@ -201,9 +205,9 @@ fn report(title: &str, results: &Results, samples: &Samples) -> Report {
         thousands(guarded.producer_ids)
     ));
     report.paragraph(format!(
-        "Tollgate packed {} of them into {}. It {}. After the flood, a retry of its first batch was {}.",
+        "Tollgate packed {} of them, and moved {} of those to disk. It {}. After the flood, a retry of its first batch was {}.",
         thousands(results.guarded.packed_entries),
-        bytes(results.guarded.packed_bytes as f64),
+        thousands(results.guarded.stored_entries),
         price(&results.guarded),
         retry(results.guarded.retry_recognised)
     ));
@@ -211,7 +215,7 @@ fn report(title: &str, results: &Results, samples: &Samples) -> Report {
 
     if !results.guarded.warning.is_empty() {
         report.heading("What the log of the broker with Tollgate says");
-        report.paragraph(&results.guarded.warning);
+        results.guarded.warning.lines().for_each(|line| report.paragraph(line));
     }
     report.heading("Results");
     report.table(table(results, samples));
@@ -231,8 +235,9 @@ fn table(results: &Results, samples: &Samples) -> Table {
     row("requests of the flood that passed", flood(&samples.stock), flood(&samples.guarded));
     row("producer IDs packed", "-".to_owned(), thousands(results.guarded.packed_entries));
     row("heap that they take", "-".to_owned(), bytes(results.guarded.packed_bytes as f64));
+    row("packed producer IDs on disk", "-".to_owned(), thousands(results.guarded.stored_entries));
+    row("disk space that they take", "-".to_owned(), bytes(results.guarded.store_bytes as f64));
     row("requests refused for the heap", "-".to_owned(), thousands(results.guarded.refused));
-    row("producer IDs forgotten", "-".to_owned(), thousands(results.guarded.forgotten));
     row("retry of the flood's first batch", "-".to_owned(), retry(results.guarded.retry_recognised));
     let ms = |ms: Option<f64>| ms.map_or("-".to_owned(), |ms| format!("{ms:.1} ms"));
     let client = &results.guarded.well_behaved;
@@ -275,7 +280,8 @@ fn method(samples: &Samples) -> Vec<String> {
         ),
         format!(
             "The agent's budget is a quarter of the heap: {} producer IDs, counted once for each partition. Over that, it packs \
-             the entries that were used least recently. A look-up unpacks them, so nothing is lost.",
+             the entries that were used least recently. When packed entries take half of the budget, they move to disk. A look-up \
+             finds them in both places, so nothing is lost.",
             thousands(samples.budget_entries)
         ),
         format!("All clients are one user. {addresses}, and the flood comes from 100 pods."),
@@ -285,15 +291,18 @@ fn method(samples: &Samples) -> Vec<String> {
         "The flood first makes a real producer for each message. Then it puts a new producer ID into each request, until the stock \
          broker fails: its heap is full, and the well-behaved client gets no acknowledgement for 10 seconds."
             .to_owned(),
-        "The broker with Tollgate gets the same flood until it has three times the producer IDs with which the stock one failed, or as \
-         many if that one survived. Then the flood's first batch is sent again. The broker must answer with the offset of the first time."
+        "The broker with Tollgate gets the same flood until producer IDs have moved to disk: a million, or the first \
+         ones in the short form. Then the flood's first batch is sent again. The broker must answer with the offset of the first time."
             .to_owned(),
         "In the end the broker with Tollgate is restarted. It must have all acknowledged messages and all producer IDs, recognise the \
          same retry, and serve a new producer."
             .to_owned(),
     ];
     if quick {
-        method.push("This was the short form of the demo: it ends before the stock broker fails.".to_owned());
+        method.push(
+            "This was the short form of the demo: the first flood ends before the stock broker fails."
+                .to_owned(),
+        );
     } else if samples.stock.ended_at_s.is_none() {
         method.push("This machine was too slow to fill the heap of the stock broker in time.".to_owned());
     }

@@ -200,6 +200,8 @@ fn the_demo_gets_a_page_with_its_results_and_a_picture() {
         "45 of 45",
         "5,807 of 5,807",
         "Tollgate packs producers",
+        "Tollgate moves producers to disk",
+        "moved 210,000 of those to disk",
         "a retry of its first batch was recognised",
         "broker restarted: the same retry",
     ] {
@@ -208,7 +210,8 @@ fn the_demo_gets_a_page_with_its_results_and_a_picture() {
     assert_eq!(page.matches("<svg ").count(), 3);
     let picture = fs::read_to_string(directory.join("demo.svg")).unwrap();
     assert!(picture.contains("which failed after 47 s"));
-    assert!(picture.contains("which refused nobody and forgot nothing"));
+    assert!(picture.contains("which refused nobody"));
+    assert!(picture.contains("moved to disk"));
 
     let results = fs::read_to_string(directory.join("report.json")).unwrap();
     let worse = results

@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import javax.management.JMException;
 
@@ -27,7 +28,8 @@ final class BrokerRun {
     static final String WELL_BEHAVED = "well-behaved";
     private static final String ROGUE = "rogue";
     private static final Network NETWORK = Network.ofThisMachine();
-    private static final String PACKING_LINE = "Tollgate packs producers";
+    /** The beginnings of the agent's log lines about the flood. */
+    static final List<String> WARNINGS = List.of("Tollgate packs producers", "Tollgate moves producers to disk");
     /** Above every producer ID that the broker hands out in a run. */
     private static final long FIRST_RAW_PID = 1_000_000;
 
@@ -68,7 +70,6 @@ final class BrokerRun {
     private Double failedAt;
 
     private double rawSeconds;
-    private long forgotten;
 
     private BrokerRun(String title, Scenario scenario, Goal goal, BrokerProcess broker, Progress progress) {
         this.title = title;
@@ -127,7 +128,7 @@ final class BrokerRun {
             phase("calm", scenario.calmS() - scenario.warmUpS());
             firstBatch = new FirstBatch(broker);
             producers = producerPerMessage();
-            raw = rawFlood();
+            raw = rawFlood(guarded ? Sample::stored : Sample::producerIds);
             phase("afterwards", scenario.afterS(), () -> false);
         } finally {
             Duration patience = failedAt == null ? LAST_WAIT : LAST_WAIT_FAILED;
@@ -139,7 +140,7 @@ final class BrokerRun {
         boolean processRuns = broker.outcome() == Outcome.RUNNING;
         AfterFlood afterFlood = guarded && processRuns && failedAt == null
                 ? AfterFlood.of(broker, firstBatch)
-                : AfterFlood.unanswered(newest(Sample::refused, 0L), forgotten);
+                : AfterFlood.unanswered(newest(Sample::refused, 0L));
         return new RunResult(
                 processRuns && failedAt != null ? Outcome.OUT_OF_MEMORY : broker.outcome(),
                 processRuns,
@@ -162,11 +163,11 @@ final class BrokerRun {
     }
 
     private String warning() {
-        return broker.log()
-                .lines()
-                .filter(line -> line.contains(PACKING_LINE))
-                .findFirst()
-                .orElse("");
+        String log = broker.log();
+        return WARNINGS.stream()
+                .flatMap(start ->
+                        log.lines().filter(line -> line.contains(start)).limit(1))
+                .collect(Collectors.joining("\n"));
     }
 
     private RogueProducers.Totals producerPerMessage() throws InterruptedException {
@@ -178,7 +179,8 @@ final class BrokerRun {
         return producers.totals();
     }
 
-    private Flood.Totals rawFlood() throws InterruptedException {
+    /** @param counted what the {@link Goal} counts */
+    private Flood.Totals rawFlood(Function<Sample, Long> counted) throws InterruptedException {
         double from = now();
         List<Flood.Client> clients = IntStream.range(0, RAW_CLIENTS)
                 .mapToObj(i -> new Flood.Client(
@@ -191,8 +193,7 @@ final class BrokerRun {
                 new Flood(clients, FIRST_RAW_PID, scenario.rawRate(), (long) (scenario.rawRate() * scenario.rawS()));
         try (flood) {
             rogue = () -> describe(flood.totals());
-            BooleanSupplier isReached =
-                    () -> goal.isReached(newest(Sample::producerIds, 0L), now() - from >= scenario.rawS());
+            BooleanSupplier isReached = () -> goal.isReached(newest(counted, 0L), now() - from >= scenario.rawS());
             phase("raw flood", scenario.longestRawS(), () -> failedAt != null || isReached.getAsBoolean());
             rawSeconds = (failedAt == null ? now() : failedAt) - from;
         }
@@ -243,7 +244,6 @@ final class BrokerRun {
     /** @param read null if the broker has not answered */
     private Sample sample(String phase, JvmSamples.Reading read) {
         Double heap = read == null || Double.isNaN(read.heapAfterGcMb()) ? null : read.heapAfterGcMb();
-        forgotten = read == null ? forgotten : read.forgotten();
         double p99 = wellBehaved.windowP99Ms();
         WellBehaved.Totals totals = wellBehaved.totals();
         Sample sample = new Sample(
@@ -251,6 +251,7 @@ final class BrokerRun {
                 phase,
                 read == null ? null : (Long) read.producerIds(),
                 read == null ? null : (Long) read.packed(),
+                read == null ? null : (Long) read.stored(),
                 heap == null ? null : (Double) round(heap),
                 read == null ? null : (Long) read.refused(),
                 totals.sent(),

@@ -30,7 +30,7 @@ public final class DemoMain {
               --help   print this text
 
             Environment:
-              QUICK=1  take one minute instead of five, which is too short for the stock broker to fail
+              QUICK=1  take two minutes instead of five, and stop the first flood before the stock broker fails
 
             Exit code: 0 if Tollgate did its work, also if this machine was too slow to fill the stock broker's heap
             within five minutes; 1 something failed (the output says what), 2 wrong usage, 130 interrupted.
@@ -83,7 +83,7 @@ public final class DemoMain {
         Network network = Network.ofThisMachine();
         System.out.println(network.description);
         RunResult stock = run(RunMain.STOCK, scenario.rawS(), scenario.stockGoal());
-        RunResult guarded = run(RunMain.GUARDED, PATIENCE * scenario.rawS(), scenario.guardedGoal(stock));
+        RunResult guarded = run(RunMain.GUARDED, PATIENCE * scenario.rawS(), scenario.guardedGoal());
         Report.write(directory, BrokerBuilder.NEWEST, scenario, network, stock, guarded);
         System.out.println("\n" + Report.table(stock, guarded) + Report.survival(scenario, stock)
                 + Report.warning(guarded) + Report.status(guarded));

@@ -26,7 +26,14 @@ final class Expectations {
             failures.add("the stock broker crashed, but not because it was out of memory");
         }
         checkHeap(scenario, guarded, failures);
-        checkWarning(network, guarded, failures);
+        for (String start : BrokerRun.WARNINGS) {
+            String line = guarded.warning()
+                    .lines()
+                    .filter(it -> it.contains(start))
+                    .findFirst()
+                    .orElse("");
+            checkWarning(network, start, line, failures);
+        }
         checkStatus(guarded.afterFlood().status(), failures);
         checkFlood(scenario, stock, guarded, failures);
         checkClients(guarded, failures);
@@ -45,24 +52,25 @@ final class Expectations {
         }
     }
 
-    private static void checkWarning(Network network, RunResult guarded, List<String> failures) {
+    private static void checkWarning(Network network, String start, String line, List<String> failures) {
         String addresses = network == Network.ONE_ADDRESS
                 ? Pattern.quote(Network.LOCALHOST)
                 : Pods.COUNT + " addresses \\(such as " + Pattern.quote(Network.OF_PODS) + "[^)]*\\)";
         Pattern podsFirst =
                 Pattern.compile("%; \\d+ % from " + addresses + " client.id \"" + Pattern.quote(Pods.PATTERN));
-        List<String> words = List.of(guarded.warning().split("[^\\w.]+|\\.(\\s|$)"));
-        if (!podsFirst.matcher(guarded.warning()).find() || !words.contains(BrokerRun.EVENTS)) {
-            failures.add("the guarded broker's log does not name the flood's pods and topic: " + guarded.warning());
+        List<String> words = List.of(line.split("[^\\w.]+|\\.(\\s|$)"));
+        if (!podsFirst.matcher(line).find() || !words.contains(BrokerRun.EVENTS)) {
+            failures.add(format("no log line '%s' names the flood's pods and topic: %s", start, line));
         }
-        if (Stream.of(BrokerRun.WELL_BEHAVED, Restarts.CLIENT_ID_PREFIX).anyMatch(guarded.warning()::contains)) {
-            failures.add("the guarded broker's log blames a well-behaved client: " + guarded.warning());
+        if (Stream.of(BrokerRun.WELL_BEHAVED, Restarts.CLIENT_ID_PREFIX).anyMatch(line::contains)) {
+            failures.add("the guarded broker's log blames a well-behaved client: " + line);
         }
     }
 
     private static void checkStatus(String status, List<String> failures) {
-        if (!Stream.of("keeps producers packed", BrokerRun.EVENTS, Pods.PATTERN).allMatch(status::contains)) {
-            failures.add("the command status does not show the packing, and the flood's topic and pods: " + status);
+        if (!Stream.of("keeps producers on disk", BrokerRun.EVENTS, Pods.PATTERN)
+                .allMatch(status::contains)) {
+            failures.add("the command status does not show the store, and the flood's topic and pods: " + status);
         }
     }
 
@@ -87,11 +95,11 @@ final class Expectations {
         if (after.refused() > 0) {
             failures.add(format("the guarded broker refused %,d requests", after.refused()));
         }
-        if (after.forgotten() > 0) {
-            failures.add(format("the guarded broker forgot %,d entries", after.forgotten()));
-        }
         if (after.packedEntries() == 0) {
             failures.add("the guarded broker packed nothing");
+        }
+        if (after.storedEntries() == 0) {
+            failures.add("the guarded broker moved nothing to disk");
         }
         if (!after.retryRecognised()) {
             failures.add("the guarded broker did not recognise a retry of the flood's first batch");

@@ -23,11 +23,11 @@ final class JvmSamples implements AutoCloseable {
     /**
      * @param producerIds producer-state entries in all partitions
      * @param packed how many of them are packed; 0 without the agent
+     * @param stored how many of those are on disk
      * @param heapAfterGcMb MiB in use after the newest garbage collection; NaN before the first
      * @param refused requests that the agent refused for the heap; 0 without the agent
-     * @param forgotten entries that the agent forgot; 0 without the agent
      */
-    record Reading(long producerIds, long packed, double heapAfterGcMb, long refused, long forgotten) {}
+    record Reading(long producerIds, long packed, long stored, double heapAfterGcMb, long refused) {}
 
     private final BrokerProcess broker;
     private final ExecutorService thread = Executors.newSingleThreadExecutor(work -> {
@@ -78,9 +78,9 @@ final class JvmSamples implements AutoCloseable {
             return new Reading(
                     jmx.producerIdCount(),
                     guarded ? total("PackedEntries") : 0,
+                    guarded ? total("StoredEntries") : 0,
                     jmx.heapAfterGcMb(),
-                    guarded ? total("HeapRefusals") : 0,
-                    guarded ? total("Forgotten") : 0);
+                    guarded ? total("HeapRefusals") : 0);
         } catch (IOException | JMException | RuntimeException e) {
             disconnect();
             throw e;

@@ -61,13 +61,14 @@ final class Progress {
         Sample sample = status.sample();
         return String.format(
                 Locale.ROOT,
-                "  %s, %s %3.0f s: producer IDs %s, packed %s, heap %s, refused %s;"
+                "  %s, %s %3.0f s: producer IDs %s, packed %s, on disk %s, heap %s, refused %s;"
                         + " well-behaved %,d sent, %,d acked, %,d errors, p99 %s",
                 status.title(),
                 status.phase(),
                 status.seconds(),
                 count(sample.producerIds()),
                 count(sample.packed()),
+                count(sample.stored()),
                 megabytes(sample.heapAfterGcMb()),
                 count(sample.refused()),
                 sample.sent(),
@@ -88,6 +89,7 @@ final class Progress {
                 status.limit()));
         block.add("    producer IDs    " + count(sample.producerIds()));
         block.add("    packed          " + count(sample.packed()));
+        block.add("    on disk         " + count(sample.stored()));
         block.add("    heap after GC   " + megabytes(sample.heapAfterGcMb()) + " of " + status.heapMb() + " MB  "
                 + bar(sample.heapAfterGcMb(), status.heapMb()));
         block.add("    refused         " + count(sample.refused()));

@@ -27,9 +27,10 @@ final class Report {
             long producerIds,
             double heapAfterGcMb,
             long refused,
-            long forgotten,
             long packedEntries,
             long packedBytes,
+            long storedEntries,
+            long storeBytes,
             boolean retryRecognised,
             Client wellBehaved,
             String warning,
@@ -86,9 +87,10 @@ final class Report {
                                 guarded.producerIds(),
                                 guarded.heapAfterGcMb(),
                                 guarded.afterFlood().refused(),
-                                guarded.afterFlood().forgotten(),
                                 guarded.afterFlood().packedEntries(),
                                 guarded.afterFlood().packedBytes(),
+                                guarded.afterFlood().storedEntries(),
+                                guarded.afterFlood().storeBytes(),
                                 guarded.afterFlood().retryRecognised(),
                                 client(guarded.wellBehaved()),
                                 guarded.warning(),
@@ -152,7 +154,9 @@ final class Report {
     static String warning(RunResult guarded) {
         return guarded.warning().isEmpty()
                 ? ""
-                : String.format("%nThe log of the broker with Tollgate says:%n  %s%n", guarded.warning());
+                : String.format(
+                        "%nThe log of the broker with Tollgate says:%n%s",
+                        guarded.warning().indent(2));
     }
 
     /**
@@ -186,8 +190,9 @@ final class Report {
         AfterFlood after = guarded.afterFlood();
         row(table, "producer IDs packed", "-", count(after.packedEntries()));
         row(table, "heap that they take", "-", megabytes(after.packedBytes() / MIB));
+        row(table, "packed producer IDs on disk", "-", count(after.storedEntries()));
+        row(table, "disk space that they take", "-", megabytes(after.storeBytes() / MIB));
         row(table, "requests refused for the heap", "-", count(after.refused()));
-        row(table, "producer IDs forgotten", "-", count(after.forgotten()));
         row(table, "retry of the flood's first batch", "-", retry(after.retryRecognised()));
         row(
                 table,

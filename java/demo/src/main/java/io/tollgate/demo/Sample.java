@@ -6,6 +6,7 @@ package io.tollgate.demo;
  * @param t seconds since the well-behaved client began
  * @param producerIds producer-state entries (JMX ProducerIdCount)
  * @param packed how many of them are packed; 0 on the stock broker
+ * @param stored how many of those are on disk
  * @param heapAfterGcMb heap after the newest garbage collection, MiB
  * @param refused requests that the agent refused for the heap so far; 0 on the stock broker
  * @param sent messages of the well-behaved client so far
@@ -18,6 +19,7 @@ record Sample(
         String phase,
         Long producerIds,
         Long packed,
+        Long stored,
         Double heapAfterGcMb,
         Long refused,
         long sent,

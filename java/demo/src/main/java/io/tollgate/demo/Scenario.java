@@ -34,7 +34,9 @@ public record Scenario(
     /** An entry takes up to this much heap, and the agent counts it so. */
     private static final int ENTRY_BYTES = 440;
 
-    private static final int TIMES_THE_FATAL_FLOOD = 3;
+    /** The producer IDs on disk at which the full demo's second flood ends. */
+    private static final long ON_DISK = 1_000_000;
+
     private static final int TIMES_ON_A_SLOW_MACHINE = 5;
 
     static Scenario inFull() {
@@ -82,7 +84,7 @@ public record Scenario(
         return (long) (budgetMb() * (1 << 20) / ENTRY_BYTES);
     }
 
-    /** Unpacked, more entries than these would take the agent beyond its last resort. */
+    /** Unpacked, more entries than these would take the agent beyond its ceiling. */
     long mostUnpacked() {
         return budgetEntries() * 5 / 2;
     }
@@ -92,8 +94,8 @@ public record Scenario(
         return new Goal(mostUnpacked(), quick ? mostUnpacked() : Long.MAX_VALUE);
     }
 
-    Goal guardedGoal(RunResult stock) {
-        int times = stock.endedAtS() == null ? 1 : TIMES_THE_FATAL_FLOOD;
-        return new Goal(stock.producerIds(), times * stock.producerIds());
+    /** The guarded broker's flood goes on until producer IDs have moved to disk. */
+    Goal guardedGoal() {
+        return new Goal(0, quick ? 0 : ON_DISK);
     }
 }

@@ -15,6 +15,8 @@ class ExpectationsTest {
     private static final Scenario FULL = Scenario.inFull();
     private static final Scenario SHORT = Scenario.inShort();
     private static final Network MANY = Network.MANY_ADDRESSES;
+    private static final String FLOOD =
+            "topic events. user a (99 %; 98 % from 100 addresses (such as 127.1.0.7) client.id \"checkout-*\".";
     private static final RunResult FAILED = stock(Outcome.OUT_OF_MEMORY, 300_000, 125);
 
     /** A run of the guarded broker that meets all expectations, until a test changes it. */
@@ -24,18 +26,18 @@ class ExpectationsTest {
         double heapMb = 80;
         long refused;
         long packed = 850_000;
+        long stored = 100_000;
         boolean recognised = true;
         long floodAccepted = 2_000;
         long floodErrors;
-        long forgotten;
         long sent = 9_000;
         long errors;
         long retries;
         int started = 70;
         long retriesOfService;
-        String warning = "Tollgate packs producers: topic events. user a (99 %; 98 % from 100 addresses"
-                + " (such as 127.1.0.7) client.id \"checkout-*\".";
-        String status = "keeps producers packed, topic: events, client: \"checkout-*\"";
+        String packs = "Tollgate packs producers: " + FLOOD;
+        String moves = "Tollgate moves producers to disk: " + FLOOD;
+        String status = "keeps producers on disk, topic: events, client: \"checkout-*\"";
         BrokerRestart afterRestart = new BrokerRestart(900_000, 9_070, true);
 
         RunResult result() {
@@ -45,7 +47,7 @@ class ExpectationsTest {
                     producerIds,
                     heapMb,
                     36,
-                    new AfterFlood(refused, forgotten, packed, 5 * packed, recognised, status),
+                    new AfterFlood(refused, packed, 5 * (packed - stored), stored, 5 * stored, recognised, status),
                     100,
                     outcome == Outcome.RUNNING ? null : 90.0,
                     50,
@@ -54,7 +56,7 @@ class ExpectationsTest {
                     new Restarts.Totals(started, 70, retriesOfService, 90L, 200L),
                     new RogueProducers.Totals(300, 100, 200),
                     new Flood.Totals(floodAccepted + floodErrors, floodAccepted, floodErrors, 4),
-                    warning,
+                    packs + "\n" + moves,
                     afterRestart,
                     List.of(),
                     List.of());
@@ -88,6 +90,7 @@ class ExpectationsTest {
     @Test
     void theStatusMustNameTheFlood() {
         assertGuardedFails("the command status", run -> run.status = run.status.replace("checkout", "billing"));
+        assertGuardedFails("the command status", run -> run.status = run.status.replace("on disk", "packed"));
     }
 
     @Test
@@ -118,10 +121,11 @@ class ExpectationsTest {
     }
 
     @Test
-    void theGuardedBrokerMustBoundItsHeapByPacking() {
+    void theGuardedBrokerMustBoundItsHeapByPackingAndMovingToDisk() {
         assertGuardedFails("did not survive", run -> run.outcome = Outcome.CRASHED);
         assertGuardedFails("grew too much", run -> run.heapMb = 117);
         assertGuardedFails("packed nothing", run -> run.packed = 0);
+        assertGuardedFails("moved nothing to disk", run -> run.stored = 0);
     }
 
     @Test
@@ -130,14 +134,15 @@ class ExpectationsTest {
         assertGuardedFails("but acknowledged 900,100", run -> run.floodAccepted = 9_001);
         assertGuardedFails("1 requests of the flood got an error", run -> run.floodErrors = 1);
         assertGuardedFails("refused 1 requests", run -> run.refused = 1);
-        assertGuardedFails("forgot 1 entries", run -> run.forgotten = 1);
         assertGuardedFails("guarded broker did not recognise", run -> run.recognised = false);
     }
 
     @Test
-    void itGetsThreeTimesAFloodThatWasFatal() {
-        assertEquals(new Goal(300_000, 900_000), FULL.guardedGoal(FAILED));
-        assertEquals(new Goal(300_000, 300_000), FULL.guardedGoal(stock(Outcome.RUNNING, 300_000, 100)));
+    void itsFloodGoesOnUntilProducerIdsAreOnDisk() {
+        assertFalse(SHORT.guardedGoal().isReached(0, false));
+        assertTrue(SHORT.guardedGoal().isReached(1, false));
+        assertFalse(FULL.guardedGoal().isReached(1_000_000, false));
+        assertTrue(FULL.guardedGoal().isReached(1_000_001, false));
     }
 
     @Test
@@ -145,27 +150,30 @@ class ExpectationsTest {
         assertFalse(FULL.stockGoal().isReached(190_650, true));
         assertTrue(FULL.stockGoal().isReached(190_651, true));
         assertFalse(FULL.stockGoal().isReached(190_651, false));
-        assertFalse(FULL.guardedGoal(FAILED).isReached(299_999, true));
+        assertFalse(FULL.guardedGoal().isReached(0, true));
+        assertTrue(FULL.guardedGoal().isReached(1, true));
     }
 
     @Test
     void itsLogMustNameTheFlood() {
-        assertGuardedFails("does not name", run -> run.warning = "");
-        assertGuardedFails("does not name", run -> run.warning = run.warning.replace("127.1.0.7", "127.0.0.2"));
-        assertGuardedFails("does not name", run -> run.warning = run.warning.replace("100 addr", "16 addr"));
-        assertGuardedFails("does not name", run -> run.warning = run.warning.replace("checkout-*", "checkout-7d"));
-        assertGuardedFails("blames", run -> run.warning += ", 2 % from 127.0.0.2 client.id \"well-behaved-*\"");
-        assertGuardedFails("does not name", run -> run.warning = run.warning.replace("events", "orders"));
+        assertGuardedFails("no log line 'Tollgate packs", run -> run.packs = "");
+        assertGuardedFails("no log line 'Tollgate moves", run -> run.moves = "");
+        assertGuardedFails("no log line", run -> run.moves = run.moves.replace("127.1.0.7", "127.0.0.2"));
+        assertGuardedFails("no log line", run -> run.moves = run.moves.replace("100 addr", "16 addr"));
+        assertGuardedFails("no log line", run -> run.moves = run.moves.replace("checkout-*", "checkout-7d"));
+        assertGuardedFails("blames", run -> run.moves += ", 2 % from 127.0.0.2 client.id \"well-behaved-*\"");
+        assertGuardedFails("no log line", run -> run.moves = run.moves.replace("events", "orders"));
     }
 
     @Test
     void withOneAddressItsLogMustStillNameThePods() {
         Run run = new Run();
-        run.warning = run.warning.replace("100 addresses (such as 127.1.0.7)", "127.0.0.1");
+        run.packs = run.packs.replace("100 addresses (such as 127.1.0.7)", "127.0.0.1");
+        run.moves = run.moves.replace("100 addresses (such as 127.1.0.7)", "127.0.0.1");
         assertEquals(List.of(), Expectations.failures(FULL, Network.ONE_ADDRESS, FAILED, run.result()));
-        assertOneFailure("does not name", Expectations.failures(FULL, MANY, FAILED, run.result()));
-        run.warning = run.warning.replace("checkout-*", "producer-*");
-        assertOneFailure("does not name", Expectations.failures(FULL, Network.ONE_ADDRESS, FAILED, run.result()));
+        assertEquals(2, Expectations.failures(FULL, MANY, FAILED, run.result()).size());
+        run.moves = run.moves.replace("checkout-*", "producer-*");
+        assertOneFailure("no log line", Expectations.failures(FULL, Network.ONE_ADDRESS, FAILED, run.result()));
     }
 
     @Test
