@@ -38,6 +38,14 @@ public final class Guarded {
         return BrokerProcess.builder(name).agent(BuildTree.agentJar());
     }
 
+    /**
+     * Returns a JVM argument that shortens the 15 minutes for which the heap's budget remembers who
+     * is heavy, and reports a refusal. The agent then also counts more often.
+     */
+    public static String heapWindow(int ms) {
+        return "-Dtollgate.test.window.ms=" + ms;
+    }
+
     /** The agent's log lines from all runs of the broker, without those about single users. */
     public static List<String> lines(BrokerProcess broker) {
         return all(broker)

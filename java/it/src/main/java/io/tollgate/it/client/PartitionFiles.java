@@ -10,6 +10,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.function.LongFunction;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedOutputStream;
@@ -29,6 +31,7 @@ public final class PartitionFiles implements AutoCloseable {
     private static final int LEADER_EPOCH = 0;
     private static final short SNAPSHOT_VERSION = 1;
     private static final int CHECKSUM_AT = 2;
+    private static final int HALF_DAY_MS = 12 * 3_600_000;
 
     private final Path directory;
     private final long timeMs = System.currentTimeMillis();
@@ -38,7 +41,12 @@ public final class PartitionFiles implements AutoCloseable {
 
     /** Empties the partition. */
     public PartitionFiles(BrokerProcess broker, String topic, int partition) throws IOException {
-        directory = broker.data().resolve(topic + "-" + partition);
+        this(broker.data().resolve(topic + "-" + partition));
+    }
+
+    /** Empties the partition that has this folder. */
+    public PartitionFiles(Path directory) throws IOException {
+        this.directory = directory;
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file :
                     files.filter(one -> !one.endsWith("partition.metadata")).toList()) {
@@ -112,6 +120,23 @@ public final class PartitionFiles implements AutoCloseable {
      * age.
      */
     public Path snapshot() throws IOException {
+        // The factor is a prime, so each offset comes once.
+        return snapshot(endOffset, i -> entry(i * Integer.MAX_VALUE % endOffset));
+    }
+
+    /**
+     * Begins a new segment after a large gap, as a compaction leaves it. Its snapshot has the
+     * producers so far, and this many others. Those have random fields, so they pack badly.
+     */
+    public void rollAfterBulkyProducers(int count) throws IOException {
+        long ordinary = endOffset;
+        endOffset += Integer.MAX_VALUE;
+        SplittableRandom random = new SplittableRandom(1);
+        snapshot(ordinary + count, i -> i < ordinary ? entry(i) : bulkyEntry(i, random));
+        roll();
+    }
+
+    private Path snapshot(long entries, LongFunction<byte[]> entry) throws IOException {
         Path file = file(".snapshot");
         CRC32C checksum = new CRC32C();
         try (OutputStream plain = Files.newOutputStream(file);
@@ -120,10 +145,9 @@ public final class PartitionFiles implements AutoCloseable {
             plain.write(ByteBuffer.allocate(CHECKSUM_AT + Integer.BYTES)
                     .putShort(SNAPSHOT_VERSION)
                     .array());
-            checked.writeInt(Math.toIntExact(endOffset));
-            for (long i = 0; i < endOffset; i++) {
-                // The factor is a prime, so each offset comes once.
-                checked.write(entry(i * Integer.MAX_VALUE % endOffset));
+            checked.writeInt(Math.toIntExact(entries));
+            for (long i = 0; i < entries; i++) {
+                checked.write(entry.apply(i));
             }
         }
         try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
@@ -134,13 +158,26 @@ public final class PartitionFiles implements AutoCloseable {
     }
 
     private byte[] entry(long offset) {
-        int lastSequence = 0;
-        int offsetDelta = 0;
+        return entry(idAt(offset), EPOCH, 0, offset, 0, timeMs);
+    }
+
+    private byte[] bulkyEntry(long number, SplittableRandom random) {
+        int half = Integer.MAX_VALUE / 2;
+        return entry(
+                (number << 40) + random.nextLong(1L << 40),
+                (short) random.nextInt(Short.MAX_VALUE),
+                half + random.nextInt(half),
+                half + random.nextInt(half),
+                random.nextInt(half),
+                timeMs - random.nextInt(HALF_DAY_MS));
+    }
+
+    private static byte[] entry(long id, short epoch, int lastSequence, long offset, int offsetDelta, long timeMs) {
         int coordinatorEpoch = -1;
         long transactionOffset = -1;
         return ByteBuffer.allocate(46)
-                .putLong(idAt(offset))
-                .putShort(EPOCH)
+                .putLong(id)
+                .putShort(epoch)
                 .putInt(lastSequence)
                 .putLong(offset)
                 .putInt(offsetDelta)

@@ -31,7 +31,6 @@ import org.junit.jupiter.api.Test;
 /**
  * Sends all that producers can bring, at once, to three brokers with Kafka's default settings and
  * with quotas by client ID. Each broker stops and starts meanwhile. The agent has no setting.
- * These floods end at step 2. RandomFloodsTest mixes floods that also reach steps 1 and 3.
  */
 @Release
 class AllFloods {
@@ -160,7 +159,7 @@ class AllFloods {
         long used = Guarded.total(broker, "HeapUsedBytes");
         long sensors = Guarded.total(broker, "ClientSensorBytes");
         assertTrue(used <= 2.5 * budget, used + " bytes of producer state " + when);
-        assertTrue(sensors <= budget, sensors + " bytes of sensors " + when);
+        assertTrue(used + sensors <= 2.75 * budget, sensors + " bytes of sensors beside " + used + " " + when);
         try (Jmx jmx = broker.openJmx()) {
             progress.tell(
                     "broker %d %s: %.0f of %d MB live; producer state %d MB, sensors %d MB",

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.it.Ci;
 import io.tollgate.it.Size;
 import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.agent.Store;
 import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.Flood;
@@ -28,13 +29,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * The agent packs and removes entries of Kafka's producer state, so a bug in it makes duplicates.
- * Here three brokers pack every entry that they can, while real producers write and lose answers.
- * Brokers restart and crash, and leaders move. A first flood fits into the packed state, so nothing
- * may be forgotten. A second one overflows it, and the brokers forget and refuse.
- *
- * <p>The least idle time is short, but longer than any client here takes to send a batch again. So
- * each acknowledged message must be in the log once and in order.
+ * The agent takes entries out of Kafka's producer state, so a bug in it makes duplicates. Here
+ * three brokers move every entry that they can to disk, while real producers write and lose
+ * answers. Brokers restart and crash, and leaders move. For a while the stores are blocked, and the
+ * brokers refuse a flood. Each acknowledged message must be in the log once and in order.
  */
 @Ci
 class ExactlyOnce {
@@ -47,15 +45,11 @@ class ExactlyOnce {
 
     private static final int HEAP_MB = 384;
     private static final double SHARE = 0.0001;
-    private static final int MIN_IDLE_S = 30;
-    /** About what a packed entry of the flood takes. */
-    private static final int PACKED_BYTES = 8;
-
-    private static final double BUDGET_ENTRIES = SHARE * (HEAP_MB << 20) / PACKED_BYTES;
-    private static final int FLOOD_THAT_FITS = (int) (BUDGET_ENTRIES / 2);
-    // Requests per second. The heap bears one budget in the least idle time.
-    private static final double SLOW_FLOOD = 0.5 * BUDGET_ENTRIES / PARTITIONS_EACH / MIN_IDLE_S;
-    private static final double FAST_FLOOD = 8 * BUDGET_ENTRIES / PARTITIONS_EACH / MIN_IDLE_S;
+    /** These entries are beyond the stock limit. */
+    private static final int FIRST_FLOOD = 2_000;
+    // Requests per second.
+    private static final double SLOW_FLOOD = 20;
+    private static final double FAST_FLOOD = 320;
 
     private static final int CONNECTIONS_EACH = 12;
     /** Far above the IDs that the brokers give to real producers. */
@@ -63,7 +57,7 @@ class ExactlyOnce {
 
     private static final long MOST_FLOOD_IDS = 2_000_000;
     private static final int ROUNDS = Size.of(1, NODES);
-    private static final Pattern CAUSE = Pattern.compile("Out of order sequence number.*|.*Tollgate forgets active");
+    private static final Pattern CAUSE = Pattern.compile("Out of order sequence number.*");
 
     private final Progress progress = new Progress();
     private final FaultyNetwork network = new FaultyNetwork();
@@ -83,19 +77,17 @@ class ExactlyOnce {
                         .kafka(BrokerCluster.VERSION)
                         .heapMb(HEAP_MB)
                         .jvmArgument(Packing.ALL)
+                        .jvmArgument(Packing.ALL_TO_DISK)
                         .users(APP, ROGUE)
                         .property(
                                 "producer.id.quota.heap.share",
                                 BigDecimal.valueOf(SHARE).toPlainString())
-                        .property("producer.id.quota.min.idle.ms", Integer.toString(1_000 * MIN_IDLE_S))
                         .property(Guarded.MAX_THROTTLE, "100"));
         for (int id = 1; id <= NODES; id++) {
             network.connect(id, cluster.node(id));
         }
         cluster.start();
-        progress.tell(
-                "three brokers of Kafka %s serve, each with a budget of about %,.0f packed entries",
-                BrokerCluster.VERSION, BUDGET_ENTRIES);
+        progress.tell("three brokers of Kafka %s serve", BrokerCluster.VERSION);
         admin = cluster.admin();
         cluster.createTopic(TOPIC, PARTITIONS_EACH);
         writers = new Writers(cluster, network, TOPIC);
@@ -114,29 +106,17 @@ class ExactlyOnce {
     void each_acknowledged_message_is_in_the_log_once_and_in_order() throws Exception {
         startWriters();
         flood = floodAllLeaders();
-        flood.pauseAt(FLOOD_THAT_FITS / PARTITIONS_EACH + 1);
+        flood.pauseAt(FIRST_FLOOD / PARTITIONS_EACH + 1);
         restartAndCrash(1);
-        comeBackUnforgotten();
+        comeBackFromDisk();
 
         flood.pauseAt(Long.MAX_VALUE);
-        flood.setRate(FAST_FLOOD);
-        awaitOnAll("HeapRefusals");
-        startRefusedWriters();
-        awaitForgotten();
-        // Later a restart may bring forgotten entries back, and with them the last resort.
-        assertKnownToAll(Kind.TRANSACTIONAL);
-        for (int id = 1; id <= NODES; id++) {
-            assertEquals(0, total(id, "ForgottenEarly"), "broker " + id + " could have refused more instead");
-        }
+        refuseWhileStoresAreBlocked();
         comeBack();
-        flood.setRate(SLOW_FLOOD);
         restart(NODES, true);
 
         for (int round = 2; round <= ROUNDS; round++) {
-            flood.setRate(SLOW_FLOOD);
             restartAndCrash(round);
-            flood.setRate(FAST_FLOOD);
-            awaitForgotten();
             comeBack();
         }
 
@@ -182,6 +162,20 @@ class ExactlyOnce {
         progress.tell("%d writers are busy, and %d pause", PARTITIONS, pausing.size());
     }
 
+    private void refuseWhileStoresAreBlocked() throws Exception {
+        for (int id = 1; id <= NODES; id++) {
+            Store.block(cluster.node(id));
+        }
+        flood.setRate(FAST_FLOOD);
+        awaitOnAll("HeapRefusals");
+        startRefusedWriters();
+        flood.setRate(SLOW_FLOOD);
+        for (int id = 1; id <= NODES; id++) {
+            Store.unblock(cluster.node(id));
+        }
+        assertKnownToAll();
+    }
+
     /**
      * Real producers of the user that floods. A refusal must not change the order of their batches.
      */
@@ -196,13 +190,14 @@ class ExactlyOnce {
         progress.tell("all brokers refuse the flood, after %,d entries", floodEntries());
     }
 
-    private void comeBackUnforgotten() throws Exception {
-        BrokerCluster.await("the first flood", () -> floodEntries() >= FLOOD_THAT_FITS);
-        for (Kind kind : Kind.values()) {
-            assertKnownToAll(kind);
-        }
+    private void comeBackFromDisk() throws Exception {
+        BrokerCluster.await("the first flood", () -> floodEntries() >= FIRST_FLOOD);
+        assertKnownToAll();
         for (int id = 1; id <= NODES; id++) {
-            Packing.awaitMostPacked(cluster.node(id));
+            BrokerProcess node = cluster.node(id);
+            BrokerCluster.await(
+                    "most entries to be on disk",
+                    () -> Guarded.total(node, "StoredEntries") > 0.9 * node.producerIdCount());
         }
         comeBack();
         for (int id = 1; id <= NODES; id++) {
@@ -211,22 +206,9 @@ class ExactlyOnce {
         }
     }
 
-    /** Producers without transactions go first, and an open transaction never goes. */
-    private void awaitForgotten() throws Exception {
+    private void assertKnownToAll() throws Exception {
         for (Writer writer : pausing.keySet()) {
-            if (writer.kind == Kind.IDEMPOTENT) {
-                BrokerCluster.await(writer.clientId() + " to be forgotten", () -> brokersThatKnow(writer) == 0);
-            }
-        }
-        assertKnownToAll(Kind.LEAVES_OPEN);
-        awaitOnAll("Forgotten");
-    }
-
-    private void assertKnownToAll(Kind kind) throws Exception {
-        for (Writer writer : pausing.keySet()) {
-            if (writer.kind == kind) {
-                assertEquals(NODES, brokersThatKnow(writer), "brokers that know " + writer.clientId() + ", " + kind);
-            }
+            assertEquals(NODES, brokersThatKnow(writer), "brokers that know " + writer.clientId() + ", " + writer.kind);
         }
     }
 
@@ -235,8 +217,8 @@ class ExactlyOnce {
         progress.tell("the writers that paused have come back");
         for (int id = 1; id <= NODES; id++) {
             progress.tell(
-                    "broker %d since its start: %s, %,d of them early, %,d requests refused",
-                    id, Packing.describe(cluster.node(id)), total(id, "ForgottenEarly"), total(id, "HeapRefusals"));
+                    "broker %d since its start: %s, %,d requests refused",
+                    id, Packing.describe(cluster.node(id)), total(id, "HeapRefusals"));
             assertEquals(0, total(id, "Faults"));
         }
     }
@@ -308,7 +290,7 @@ class ExactlyOnce {
                 log.size(), floodEntries(), aborted);
     }
 
-    /** Tells a batch that Kafka did not recognise from an entry that the agent forgot early. */
+    /** Returns the batches that Kafka did not recognise as retries. */
     private List<String> causesOfDuplicates() {
         return IntStream.rangeClosed(1, NODES)
                 .boxed()

@@ -14,6 +14,9 @@ final class Packing {
     /** A JVM argument that leaves no room for unpacked entries, whatever the budget. */
     static final String ALL = "-Dtollgate.test.unpacked.bytes=0";
 
+    /** With {@link #ALL}, this one moves each packed entry to disk. */
+    static final String ALL_TO_DISK = "-Dtollgate.test.store=true";
+
     static final String LOST = "Tollgate has lost packed producers of";
 
     private Packing() {}
@@ -25,7 +28,7 @@ final class Packing {
                 () -> Guarded.total(broker, "PackedEntries") > 0.9 * broker.producerIdCount());
     }
 
-    /** Asserts that packing was all that the broker needed since its start. */
+    /** Asserts that the broker has lost nothing and refused nobody since its start. */
     static void assertNothingLost(BrokerProcess broker) throws Exception {
         for (String counter : List.of("Forgotten", "HeapRefusals", "HeapStep", "Faults")) {
             assertEquals(0, Guarded.total(broker, counter), counter);
@@ -36,11 +39,11 @@ final class Packing {
     static String describe(BrokerProcess broker) throws Exception {
         return String.format(
                 Locale.ROOT,
-                "%,d of %,d entries packed into %,d bytes, %,d unpacked, %,d forgotten",
+                "%,d of %,d entries packed into %,d bytes of heap, %,d on disk, %,d unpacked",
                 Guarded.total(broker, "PackedEntries"),
                 broker.producerIdCount(),
                 Guarded.total(broker, "PackedBytes"),
-                Guarded.total(broker, "Unpacked"),
-                Guarded.total(broker, "Forgotten"));
+                Guarded.total(broker, "StoredEntries"),
+                Guarded.total(broker, "Unpacked"));
     }
 }

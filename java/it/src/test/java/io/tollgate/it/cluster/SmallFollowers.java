@@ -37,16 +37,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * A leader with a large heap takes a flood into one partition. Its followers have small heaps and
  * can refuse nobody. One has no setting, and packs the whole flood. The other has a share so small
- * that only the last resort keeps it within its bound. Each test goes on with the log of the one
- * before.
+ * that it moves the flood to disk. Each test goes on with the log of the one before.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Ci
 class SmallFollowers {
     private static final int LEADER = 1;
     private static final int PACKS = 2;
-    private static final int FORGETS = 3;
-    private static final List<Integer> FOLLOWERS = List.of(PACKS, FORGETS);
+    private static final int STORES = 3;
+    private static final List<Integer> FOLLOWERS = List.of(PACKS, STORES);
     private static final String TOPIC = "flooded";
 
     private static final int SMALL_HEAP_MB = Size.of(76, 128);
@@ -67,8 +66,6 @@ class SmallFollowers {
     private static final int BEFORE_SNAPSHOT = 120_000;
 
     private static final int FIRST_SEGMENT_BYTES = 8 << 20;
-    /** A follower appends up to 1 MiB at once. */
-    private static final int ENTRIES_OF_A_FETCH = (1 << 20) / 76;
     /** No packed entry is smaller. */
     private static final int LEAST_PACKED_BYTES = 4;
 
@@ -112,7 +109,7 @@ class SmallFollowers {
         node.property("replica.lag.time.max.ms", "600000");
         // A replica that was removed holds its entries until Kafka deletes its files.
         node.property("log.segment.delete.delay.ms", "100").property("log.initial.task.delay.ms", "100");
-        if (id == FORGETS) {
+        if (id == STORES) {
             node.property("producer.id.quota.heap.share", SMALL_SHARE);
         }
         return NETWORK.relayed(id, node);
@@ -133,7 +130,7 @@ class SmallFollowers {
     void followers_stay_in_sync_under_a_flood_that_would_fill_their_heap() throws Exception {
         flood(FIRST_PID, BEFORE_SNAPSHOT);
         awaitCaughtUp(PACKS);
-        awaitCaughtUp(FORGETS);
+        awaitCaughtUp(STORES);
         AlterConfigOp largeSegments =
                 new AlterConfigOp(new ConfigEntry("segment.bytes", ""), AlterConfigOp.OpType.DELETE);
         admin.incrementalAlterConfigs(
@@ -143,19 +140,19 @@ class SmallFollowers {
         flood(FIRST_PID + BEFORE_SNAPSHOT, FLOOD - BEFORE_SNAPSHOT);
         send(LEADER, LATEST_PID);
         awaitCaughtUp(PACKS);
-        awaitCaughtUp(FORGETS);
+        awaitCaughtUp(STORES);
 
         BrokerProcess leader = cluster.node(LEADER);
         assertEquals(0L, leader.attribute("kafka.server:type=ReplicaManager,name=IsrShrinksPerSec", "Count"));
         Packing.assertNothingLost(leader);
         for (int id : FOLLOWERS) {
-            assertState("took the flood", id, 0);
+            assertState("took the flood", id);
         }
     }
 
     /** Kafka then loads the snapshot of the first segment, and replays the rest of the flood. */
     @ParameterizedTest
-    @ValueSource(ints = {PACKS, FORGETS})
+    @ValueSource(ints = {PACKS, STORES})
     @Order(2)
     void a_follower_truncates_its_log(int id) throws Exception {
         BrokerProcess follower = cluster.node(id);
@@ -166,7 +163,6 @@ class SmallFollowers {
         NETWORK.breakConnections();
         send(id, -1);
         assertEquals(end + 1, endOffset(id));
-        long forgotten = Guarded.total(follower, "ForgottenEarly");
         int logged = follower.log().length();
 
         lead(LEADER);
@@ -175,17 +171,17 @@ class SmallFollowers {
         send(LEADER, -1);
         send(LEADER, -1);
         awaitCaughtUp(PACKS);
-        awaitCaughtUp(FORGETS);
+        awaitCaughtUp(STORES);
         String log = follower.log().substring(logged);
         assertTrue(log.contains("Truncating to offset " + end), log);
         assertTrue(log.contains("Loading producer state from snapshot file"), log);
 
-        assertState("truncated its log", id, forgotten);
+        assertState("truncated its log", id);
         assertRecognisesRetries(id);
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {PACKS, FORGETS})
+    @ValueSource(ints = {PACKS, STORES})
     @Order(3)
     void a_new_replica_catches_up_from_the_start(int id) throws Exception {
         cluster.reassign(
@@ -193,11 +189,11 @@ class SmallFollowers {
                 TOPIC,
                 now -> now.stream().filter(replica -> replica != id).toList());
         Eventually.assertEquals(0L, () -> Guarded.total(cluster.node(id), "PackedEntries"));
-        long forgotten = Guarded.total(cluster.node(id), "ForgottenEarly");
+        Eventually.assertEquals(0L, () -> Guarded.total(cluster.node(id), "StoreBytes"));
 
         lead(LEADER);
         awaitCaughtUp(id);
-        assertState("caught up from the start", id, forgotten);
+        assertState("caught up from the start", id);
         assertRecognisesRetries(id);
     }
 
@@ -235,70 +231,42 @@ class SmallFollowers {
         });
     }
 
-    private static void assertState(String what, int id, long forgottenBefore) throws Exception {
+    private static void assertState(String what, int id) throws Exception {
         BrokerProcess broker = cluster.node(id);
         StateWatch watch = WATCHES.get(id);
-        long forgotten = Guarded.total(broker, "ForgottenEarly") - forgottenBefore;
-        PROGRESS.tell(
-                "a follower with a budget of %,d KiB %s: %,d IDs, at most %,d KiB of state, %,d forgotten early;"
-                        + " in all %s",
-                Guarded.total(broker, "HeapBudgetBytes") >> 10,
-                what,
-                FLOOD,
-                watch.mostBytes() >> 10,
-                forgotten,
-                Packing.describe(broker));
-        if (id == PACKS) {
-            assertAllKept(broker, watch);
-        } else {
-            assertLastResort(broker, watch, forgotten);
-        }
-        assertEquals(Outcome.RUNNING, broker.outcome());
-    }
-
-    private static void assertAllKept(BrokerProcess broker, StateWatch watch) throws Exception {
         long budget = Guarded.total(broker, "HeapBudgetBytes");
+        PROGRESS.tell(
+                "a follower with a budget of %,d KiB %s: at most %,d KiB of state; %s",
+                budget >> 10, what, watch.mostBytes() >> 10, Packing.describe(broker));
         Eventually.assertEquals(FLOOD + 1L, broker::producerIdCount);
         Eventually.assertAtLeast(FLOOD - budget / ENTRY_BYTES, () -> Guarded.total(broker, "PackedEntries"));
         Eventually.assertContains("WARN Tollgate packs producers: ", broker::log);
-        // A writer helps to pack only an eighth above the budget.
-        assertWithin(budget * 5 / 4, watch);
+        if (id == PACKS) {
+            // A writer helps to pack only an eighth above the budget.
+            assertWithin(budget * 5 / 4, watch);
+        } else {
+            Eventually.assertContains("WARN Tollgate moves producers to disk: ", broker::log);
+            Eventually.assertAtLeast(FLOOD - budget / LEAST_PACKED_BYTES, () -> Guarded.total(broker, "StoredEntries"));
+            // Entries are packed in slices, and one slice takes most of two such budgets.
+            assertWithin(4 * budget, watch);
+        }
         Packing.assertNothingLost(broker);
-    }
-
-    /**
-     * Asserts that the broker has forgotten most of the flood, stayed within its bound, and said
-     * so.
-     */
-    private static void assertLastResort(BrokerProcess broker, StateWatch watch, long forgotten) throws Exception {
-        long budget = Guarded.total(broker, "HeapBudgetBytes");
-        // The last resort is at two and a half budgets, and a writer may add a little more.
-        long bound = 3 * budget;
-        long mostEntries = bound / LEAST_PACKED_BYTES + ENTRIES_OF_A_FETCH;
-        Eventually.assertContains("WARN Tollgate forgets active producers: ", broker::log);
-        // One more budget is for the entries that are not packed yet.
-        assertWithin(bound + budget, watch);
-        assertTrue(watch.mostBytes() > budget, watch.mostBytes() + " bytes");
-        assertTrue(watch.mostEntries() <= mostEntries, watch.mostEntries() + " entries");
-        assertTrue(forgotten >= FLOOD - mostEntries, "only " + forgotten + " entries were forgotten");
-        assertEquals(0, Guarded.total(broker, "Faults"));
+        assertEquals(Outcome.RUNNING, broker.outcome());
     }
 
     private static void assertWithin(long most, StateWatch watch) {
         assertTrue(watch.mostBytes() > 0 && watch.mostBytes() <= most, watch.mostBytes() + " bytes");
     }
 
-    /** Lets the follower lead for a while. The last resort leaves the newest entries. */
+    /** Lets the follower lead for a while. */
     private static void assertRecognisesRetries(int id) throws Exception {
         cluster.awaitInSync(admin, TOPIC);
         lead(id);
         long end = endOffset(id);
         send(id, LATEST_PID);
-        if (id == PACKS) {
-            try (RawProducer raw = new RawProducer(cluster.node(id), "", 60_000)) {
-                for (long pid = FIRST_PID; pid < FIRST_PID + FLOOD; pid += FLOOD / SAMPLES) {
-                    assertEquals(Errors.NONE, raw.send(TOPIC, 1, pid).error());
-                }
+        try (RawProducer raw = new RawProducer(cluster.node(id), "", 60_000)) {
+            for (long pid = FIRST_PID; pid < FIRST_PID + FLOOD; pid += FLOOD / SAMPLES) {
+                assertEquals(Errors.NONE, raw.send(TOPIC, 1, pid).error());
             }
         }
         assertEquals(end, endOffset(id), "batches that were sent again were stored again");

@@ -5,14 +5,13 @@ import io.tollgate.it.broker.BrokerProcess;
 import java.io.IOException;
 import javax.management.JMException;
 
-/** Reads a broker's producer state until it is closed, and keeps the highest readings. */
+/** Reads a broker's producer state until it is closed, and keeps the highest reading. */
 final class StateWatch implements AutoCloseable {
     private static final long EVERY_MS = 100;
 
     private final BrokerProcess broker;
     private final Thread thread = new Thread(this::run, "state-watch");
     private volatile long mostBytes;
-    private volatile long mostEntries;
 
     StateWatch(BrokerProcess broker) {
         this.broker = broker;
@@ -33,7 +32,6 @@ final class StateWatch implements AutoCloseable {
 
     private void read() {
         try {
-            mostEntries = Math.max(mostEntries, broker.producerIdCount());
             mostBytes = Math.max(mostBytes, Guarded.total(broker, "HeapUsedBytes"));
         } catch (IOException | JMException e) {
             // A busy broker may miss a reading. Tests notice if it misses all of them.
@@ -43,11 +41,6 @@ final class StateWatch implements AutoCloseable {
     /** As the agent counts them. */
     long mostBytes() {
         return mostBytes;
-    }
-
-    /** As Kafka counts them. */
-    long mostEntries() {
-        return mostEntries;
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.tollgate.it.Release;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.Status;
+import io.tollgate.it.agent.Store;
 import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Topics;
@@ -22,8 +23,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /**
- * Prints and checks the command status before, during and after a refusal. Broker 1 leads the
- * flooded topic, broker 2 follows, and broker 3 has no replica.
+ * Prints and checks the command status before, during and after a refusal for a blocked store.
+ * Broker 1 leads the flooded topic, broker 2 follows, and broker 3 has no replica.
  */
 @Release
 class StatusOfCluster {
@@ -31,6 +32,8 @@ class StatusOfCluster {
     private static final int PARTITIONS = 20;
     private static final long FIRST_ID = 1_000_000;
     private static final int MOST_IDS = 20_000;
+    /** A refusal shows for this long, which must be enough to run the command twice. */
+    private static final int WINDOW_MS = 40_000;
 
     private final Progress progress = new Progress();
     private List<BrokerProcess> brokers;
@@ -42,6 +45,7 @@ class StatusOfCluster {
                         id -> Guarded.broker("status-" + id)
                                 .kafka(BrokerCluster.VERSION)
                                 .heapMb(512)
+                                .jvmArgument(Guarded.heapWindow(WINDOW_MS))
                                 .property("producer.id.quota.heap.share", "0.0002")
                                 .property("producer.id.expiration.check.interval.ms", "1000"));
                 Admin admin = cluster.admin()) {
@@ -54,14 +58,15 @@ class StatusOfCluster {
             show("before the leak", 0, "watches");
             leak(cluster.node(1));
 
-            // The two settings stand in for a day of waiting.
+            Store.unblock(cluster.node(1));
+            Eventually.assertAtMost(50, () -> Guarded.total(cluster.node(1), "HeapLimitPercent"));
+            show("after the disk has space again", 1, "refused new producers lately");
+
+            // This setting stands in for a day of waiting.
             set(admin, "producer.id.expiration.ms", "1000");
             awaitZero("PackedEntries");
-            Eventually.assertAtMost(10, () -> Guarded.total(cluster.node(1), "HeapLimitPercent"));
-            show("after the leak's entries have expired", 1, "refused new producers lately");
-            set(admin, "producer.id.quota.min.idle.ms", "1000");
             awaitZero("HeapStep");
-            show("after the idle time", 0, "watches");
+            show("after the leak's entries have expired", 0, "watches");
             cluster.node(3).kill();
             show("with a broker down", 3, "unreachable");
         }
@@ -71,11 +76,12 @@ class StatusOfCluster {
         try (RawProducer raw = new RawProducer(leader, "", 60_000)) {
             raw.setClientId("checkout");
             long id = FIRST_ID;
-            while (Guarded.total(leader, "HeapLimitPercent") < 75) {
+            while (Guarded.total(leader, "StoredEntries") == 0) {
                 assertEquals(Errors.NONE, raw.send(TOPIC, PARTITIONS, id++).error());
-                assertTrue(id < FIRST_ID + MOST_IDS, "the gauge stays low");
+                assertTrue(id < FIRST_ID + MOST_IDS, "nothing moves to disk");
             }
             show("before the refusal", 1, "client.id \"checkout\"");
+            Store.block(leader);
             while (raw.send(TOPIC, PARTITIONS, id++).error() == Errors.NONE) {
                 assertTrue(id < FIRST_ID + MOST_IDS, "nobody is refused");
             }

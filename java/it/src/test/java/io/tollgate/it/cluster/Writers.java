@@ -14,7 +14,7 @@ import java.util.function.ObjLongConsumer;
 
 /** The {@link Writer}s of one topic and their threads. */
 final class Writers implements AutoCloseable {
-    /** Long enough that the brokers forget others meanwhile, and that leaders move. */
+    /** Long enough that the brokers move entries to disk meanwhile, and that leaders move. */
     static final long LONGEST_SILENCE_MS = 8_000;
 
     private static final long PAUSE_MS = 200;

@@ -23,8 +23,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * librdkafka, Kafka's Java client and Flink share their user and address with a flood that has
- * brought the heap into danger. The broker has no quota. It packs their entries and refuses their
- * new producers, and each of their messages must be in the log once and in order.
+ * brought the heap into danger. The broker has no quota, and its store is blocked. It packs their
+ * entries and refuses their new producers, and each of their messages must be in the log once and
+ * in order.
  */
 @Ci
 @NeedsTools
@@ -52,11 +53,13 @@ class FloodedClientsIT {
         new Thread(builds, "build-clients").start();
         broker = Guarded.broker("flooded-clients")
                 .heapMb(128)
-                // 350 transactional IDs and 20,000 packed entries bring the heap into danger.
+                // 650 transactional IDs bring the heap into danger.
                 .property("producer.id.quota.heap.share", "0.001")
                 // An ID then gets a turn in about a second. Kafka removes none within the first
                 // hour.
                 .property("transactional.id.expiration.ms", "20000")
+                // The same for a new entry.
+                .property("producer.id.expiration.ms", "900000")
                 // The newest entries would stay unpacked for longer than these producers live.
                 .jvmArgument("-Dtollgate.test.unpacked.bytes=0")
                 .start();

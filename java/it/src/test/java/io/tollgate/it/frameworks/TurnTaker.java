@@ -3,6 +3,7 @@ package io.tollgate.it.frameworks;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.agent.Store;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
 import io.tollgate.it.client.TransactionalIds;
@@ -43,8 +44,9 @@ final class TurnTaker implements AutoCloseable {
         this.sender = new BatchSender(broker, "", "127.0.0.1");
     }
 
-    /** No entry is idle for a quarter of an hour, so the heap stays in danger for that long. */
+    /** Blocks the store for good, because a broker otherwise refuses no entries. */
     void untilRefused() throws Exception {
+        Store.block(broker);
         TransactionalIds.await(sender.connection(), "flood");
         untilRefused(this::askForTransactionalId);
         untilRefused(() -> send(PARTITIONS));

@@ -9,6 +9,7 @@ import io.tollgate.it.Release;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
+import io.tollgate.it.client.TransactionalIds;
 import java.nio.file.Path;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.io.TempDir;
@@ -17,13 +18,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A heap that is full of something else than producer state, with each garbage collector. The
- * packed entries take between one and two budgets: only there could a reading of the heap do harm.
+ * transactional IDs take between one and two budgets: only there could a reading of the heap do
+ * harm.
  */
 @Release
 class CollectorsIT {
     private static final int NEARLY_FULL_PERCENT = 88;
     private static final long FIRST_ID = 100_000;
     private static final int MAX_READINGS = 20;
+    private static final int BYTES_OF_ID = 410;
+    private static final int IDS_PER_READING = 3;
+
+    private int ids;
 
     @ParameterizedTest
     @ValueSource(strings = {"G1", "Z", "Shenandoah", "Parallel", "Serial"})
@@ -33,7 +39,7 @@ class CollectorsIT {
                         .jvmArgument("-XX:-UseG1GC")
                         .jvmArgument("-XX:+Use" + collector + "GC")
                         .jvmArgument(Ballast.option(directory))
-                        // A budget for about 10,000 packed entries.
+                        // A budget for about 130 transactional IDs.
                         .property(Heap.SHARE, "0.0001")
                         .property(Guarded.MAX_THROTTLE, "100")
                         .start();
@@ -44,31 +50,37 @@ class CollectorsIT {
 
             Ballast.fill(directory, NEARLY_FULL_PERCENT);
             Ballast.drop(directory);
-            long nextId = heap.fill(flood, FIRST_ID, 1.3);
-            heap.assertLine("Tollgate packs producers: ", "topic flooded");
+            int producers = heap.entriesToFill(1) / PARTITIONS;
+            assertEquals(0, flood.flood(FLOODED, PARTITIONS, FIRST_ID, producers));
+            heap.awaitStore();
+            double idsInBudget = (double) heap.get("HeapBudgetBytes") / BYTES_OF_ID;
+            while (ids < 1.2 * idsInBudget) {
+                TransactionalIds.await(flood.connection(), "job-" + ids++);
+            }
             assertEquals(0, heap.get("HeapRefusals"));
 
-            keepFullUntilRefused(heap, directory, flood, nextId);
-            assertTrue(heap.packedBudgets() < 1.8, "refused only at " + heap.packedBudgets() + " budgets");
+            keepFullUntilRefused(heap, directory, flood);
+            assertTrue(ids < 1.8 * idsInBudget, "refused only at " + ids / idsInBudget + " budgets");
+            assertEquals(
+                    Errors.NONE.code(),
+                    TransactionalIds.ask(neighbour.connection(), "neighbour").errorCode());
             assertEquals(Errors.NONE, neighbour.send(FLOODED, 1, 0).error());
 
-            long records = heap.records();
-            assertEquals(0, flood.flood(FLOODED, PARTITIONS, FIRST_ID, (int) (nextId - FIRST_ID)));
-            assertEquals(records, heap.records(), "retries were stored twice");
+            heap.assertRecognised(flood, FIRST_ID, producers);
             assertEquals(0, heap.get("Forgotten"));
             assertEquals(0, heap.get("Faults"));
         }
     }
 
     /** The agent believes only several readings that differ, and takes one each second. */
-    private static void keepFullUntilRefused(Heap heap, Path ballast, BatchSender flood, long firstId)
-            throws Exception {
+    private void keepFullUntilRefused(Heap heap, Path ballast, BatchSender flood) throws Exception {
         for (int reading = 0; heap.get("HeapRefusals") == 0; reading++) {
             assertTrue(reading < MAX_READINGS, "the flood is not refused");
             Ballast.fill(ballast, NEARLY_FULL_PERCENT + reading % 3);
             Thread.sleep(1_000);
-            // The first may get a turn.
-            flood.flood(FLOODED, PARTITIONS, firstId + 2 * reading, 2);
+            for (int i = 0; i < IDS_PER_READING; i++) {
+                TransactionalIds.ask(flood.connection(), "job-" + ids++);
+            }
         }
     }
 }

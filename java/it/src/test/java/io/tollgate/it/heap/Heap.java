@@ -29,11 +29,10 @@ import org.apache.kafka.common.protocol.Errors;
 /** The heap's budget of one broker, as its operator sees and sets it. */
 record Heap(BrokerProcess broker) {
     static final String SHARE = "producer.id.quota.heap.share";
-    static final String MIN_IDLE = "producer.id.quota.min.idle.ms";
     static final int ENTRY_BYTES = 440;
     static final int UNCOMPRESSED_ENTRY_BYTES = 528;
     /** In budgets, unless the share is large. */
-    static final double LAST_RESORT = 2.5;
+    static final double CEILING = 2.5;
     /** A byte each for the ID, the flags, the offset and the time. Floods take a little more. */
     private static final int MIN_PACKED_BYTES = 4;
 
@@ -66,11 +65,11 @@ record Heap(BrokerProcess broker) {
         return (double) get("PackedBytes") / get("HeapBudgetBytes");
     }
 
-    /** Waits until the packed entries take no more than these budgets, and not much less. */
-    void assertEvictedTo(double budgets) throws Exception {
+    /** Waits until entries are on disk, and the packed ones in the heap fit into the budget. */
+    void awaitStore() throws Exception {
         awaitPacking();
-        Eventually.assertAtMost(budgets, this::packedBudgets);
-        assertTrue(packedBudgets() > 0.8 * budgets, "kept " + packedBudgets() + " budgets of " + budgets);
+        Eventually.assertAbove(0, () -> get("StoredEntries"));
+        Eventually.assertAtMost(1, this::packedBudgets);
     }
 
     /** Waits until no more entries are unpacked than may stay so. */
@@ -172,31 +171,24 @@ record Heap(BrokerProcess broker) {
     }
 
     /**
-     * Starts producers in all partitions of the flooded topic until the packed entries take these
-     * budgets. All must pass.
-     *
-     * @return the next ID
+     * Sends the first batches of these producers again, to all partitions of the flooded topic. The
+     * broker must recognise each.
      */
-    long fill(BatchSender flood, long firstId, double budgets) throws Exception {
-        int step = Math.max(1, entriesToFill(0.02) / PARTITIONS);
-        long lastId = firstId + entriesToFill(budgets + 1) / PARTITIONS;
-        long id = firstId;
-        while (packedBudgets() < budgets) {
-            assertTrue(id < lastId, "the packed entries stay at " + packedBudgets() + " budgets");
-            assertEquals(0, flood.flood(FLOODED, PARTITIONS, id, step), "refused");
-            id += step;
-        }
-        return id;
+    void assertRecognised(BatchSender client, long firstId, int producers) throws Exception {
+        long records = records();
+        assertEquals(0, client.flood(FLOODED, PARTITIONS, firstId, producers), "refused");
+        assertEquals(records, records(), "retries were stored twice");
     }
 
     /**
      * Starts producers in all partitions of the flooded topic until the heap's budget refuses one.
+     * The store must be blocked.
      *
      * @return the ID of that one
      */
     long floodUntilRefused(BatchSender flood, long firstId) throws Exception {
         long refusals = get("HeapRefusals");
-        int most = entriesToFill(LAST_RESORT) / PARTITIONS;
+        int most = entriesToFill(CEILING) / PARTITIONS;
         for (long id = firstId; id < firstId + most; id++) {
             Errors error = flood.send(FLOODED, PARTITIONS, id, 0).error();
             if (error != Errors.NONE) {
@@ -205,13 +197,5 @@ record Heap(BrokerProcess broker) {
             }
         }
         return fail("none of " + most + " producers was refused");
-    }
-
-    /** After a startup with too much on disk, the last resort has evicted no more than needed. */
-    void assertEvictedToLastResort() throws Exception {
-        assertEvictedTo(LAST_RESORT);
-        // The step is reported when the eviction is over.
-        Eventually.assertEquals(3L, () -> get("HeapStep"));
-        assertTrue(get("ForgottenEarly") > 0);
     }
 }

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.it.Ci;
 import io.tollgate.it.Release;
 import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.agent.Store;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
@@ -33,9 +34,8 @@ class HeapFloodsIT {
         return Guarded.broker(name).heapMb(HEAP_MB);
     }
 
-    /** One test, because the healthy state is most of the way to the refusal threshold. */
     @Test
-    void many_users_within_their_quotas_pass_while_the_heap_is_healthy_and_are_refused_at_its_limit() throws Exception {
+    void many_users_within_their_quotas_pass_until_the_store_is_blocked() throws Exception {
         List<String> users = IntStream.range(0, USERS).mapToObj(n -> "user" + n).toList();
         List<BatchSender> floods = new ArrayList<>();
         try (BrokerProcess broker = broker("heap-users")
@@ -54,17 +54,17 @@ class HeapFloodsIT {
             }
             int each = 0;
             long nextId = 100_000;
-            while (heap.packedBudgets() < 1.7) {
+            while (heap.get("StoredEntries") == 0) {
                 for (BatchSender flood : floods) {
                     assertEquals(0, flood.flood(FLOODED, PARTITIONS, nextId, AT_ONCE));
                     nextId += AT_ONCE;
                 }
                 each += AT_ONCE;
             }
-            assertEquals(List.of(), heap.lines("Tollgate forgets"), "nothing is idle yet");
             assertEquals(0, heap.get("HeapStep"));
             assertEquals(1 + each * USERS * PARTITIONS, broker.producerIdCount());
 
+            Store.block(broker);
             List<BatchSender> unrefused = new ArrayList<>(floods);
             for (int round = each; round < QUOTA && !unrefused.isEmpty(); round++) {
                 for (Iterator<BatchSender> flood = unrefused.iterator(); flood.hasNext(); ) {
@@ -79,7 +79,6 @@ class HeapFloodsIT {
             heap.assertLine("Tollgate refuses new producers: ", "topic flooded", "Of 151 users");
             assertEquals(paused, neighbour.send(FLOODED, 1, 0));
             assertEquals(0, heap.get("Forgotten"));
-            assertEquals(0, heap.get("ForgottenEarly"));
             assertEquals(0, heap.get("Faults"));
         } finally {
             floods.forEach(BatchSender::close);

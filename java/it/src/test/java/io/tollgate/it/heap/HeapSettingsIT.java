@@ -12,10 +12,8 @@ import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.QuotaAdmin;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
-import io.tollgate.it.client.BatchSender.Stored;
 import java.math.BigDecimal;
 import java.util.List;
-import java.util.Objects;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
@@ -70,13 +68,14 @@ class HeapSettingsIT {
             admin.deleteTopics(admin.listTopics().names().get()).all().get();
         }
         Eventually.assertEquals(0L, () -> heap.get("HeapUsedBytes"));
+        Eventually.assertEquals(0L, () -> heap.get("StoreBytes"));
+        assertEquals(0, heap.get("HeapRefusals"));
+        assertEquals(0, heap.get("Forgotten"));
         assertEquals(0, heap.get("Faults"));
     }
 
     @Test
     void mode_observe_changes_nothing_and_says_what_enforce_then_does() throws Exception {
-        long forgotten = heap.get("Forgotten");
-        long refusals = heap.get("HeapRefusals");
         int producers = heap.entriesToFill(3) / PARTITIONS;
         Guarded.setMode(broker, "observe");
         try (BatchSender flood = heap.connect(2)) {
@@ -84,23 +83,19 @@ class HeapSettingsIT {
             heap.assertLine(
                     "Tollgate in mode observe would pack producers: ", "topic flooded", "127.0.0.2", "mode = pack");
             assertEquals(0, heap.get("PackedEntries"));
-            assertEquals(refusals, heap.get("HeapRefusals"));
-            assertEquals(forgotten, heap.get("Forgotten"));
             assertEquals(producers * PARTITIONS, broker.producerIdCount());
         } finally {
             Guarded.setMode(broker, "enforce");
         }
-        heap.assertEvictedToLastResort();
-        heap.assertLine("Tollgate forgets active producers: ", "topic flooded");
+        heap.awaitStore();
+        heap.assertLine("Tollgate moves producers to disk: ", "topic flooded");
         try (BatchSender flood = heap.connect(2)) {
-            heap.floodUntilRefused(flood, 110_000);
+            heap.assertRecognised(flood, 100_000, producers);
         }
     }
 
     @Test
     void a_share_of_0_is_off_and_each_new_setting_acts_at_once() throws Exception {
-        long forgotten = heap.get("Forgotten");
-        long refusals = heap.get("HeapRefusals");
         int producers = heap.entriesToFill(2.4) / PARTITIONS;
         int entries = producers * PARTITIONS;
         heap.set(Heap.SHARE, 0);
@@ -109,7 +104,6 @@ class HeapSettingsIT {
             assertEquals(0, flood.flood(FLOODED, PARTITIONS, 200_000, producers));
         }
         assertEquals(0, heap.get("HeapBudgetBytes"));
-        assertEquals(refusals, heap.get("HeapRefusals"));
         assertEquals(entries, broker.producerIdCount());
         assertEquals(0, heap.get("PackedEntries"));
 
@@ -121,31 +115,25 @@ class HeapSettingsIT {
         heap.set("log.cleaner.dedupe.buffer.size", 4 << 20);
         heap.set("log.cleaner.dedupe.buffer.size", null);
 
-        // Even packed, what came meanwhile is over this budget. But none of it is idle.
+        // Even packed, what came meanwhile is over this budget.
         heap.set(Heap.SHARE, 2 * SHARE);
         assertEquals((long) (2 * SHARE * HEAP_BYTES), heap.get("HeapBudgetBytes"));
-        heap.awaitPacking();
-        assertTrue(heap.packedBudgets() > 1);
+        heap.awaitStore();
         assertEquals(entries, broker.producerIdCount());
 
         heap.set(Heap.SHARE, 0);
         try (BatchSender flood = heap.connect(3)) {
-            assertEquals(new Stored(Errors.NONE, 0), flood.send(FLOODED, 200_000, 0), "what is packed stays known");
+            heap.assertRecognised(flood, 200_000, producers);
         }
-        heap.set(Heap.SHARE, 2 * SHARE);
-        assertEquals(forgotten, heap.get("Forgotten"));
-
-        heap.set(Heap.MIN_IDLE, 1_000);
-        heap.assertEvictedTo(1);
 
         heap.set(Heap.SHARE, null);
         assertEquals((long) (SHARE * HEAP_BYTES), heap.get("HeapBudgetBytes"));
-        heap.assertEvictedTo(1);
-        heap.set(Heap.MIN_IDLE, null);
+        heap.awaitStore();
+        assertEquals(entries, broker.producerIdCount());
     }
 
     @Test
-    void a_forgotten_producer_comes_back_over_a_used_up_quota_and_is_not_charged() throws Exception {
+    void a_producer_on_disk_comes_back_over_a_used_up_quota_and_is_not_charged() throws Exception {
         long returning = 300_000;
         broker.createTopic("other", 1);
         new QuotaAdmin(broker).set(QuotaAdmin.user("limited"), 1);
@@ -153,12 +141,9 @@ class HeapSettingsIT {
         try (BatchSender limited = heap.connect("limited", 4);
                 BatchSender flood = heap.connect(5)) {
             assertEquals(Errors.NONE, limited.send(FLOODED, returning, 0).error());
-            heap.fill(flood, 310_000, 1.3);
-            assertTrue(heap.producers().containsKey(returning));
-            heap.set(Heap.MIN_IDLE, 1_000);
-            Eventually.assertThat("no entry", () -> heap.producers().get(returning), Objects::isNull);
-            heap.set(Heap.MIN_IDLE, null);
-            // The quota has to forget it, too. These requests also keep the user from being idle.
+            assertEquals(0, flood.flood(FLOODED, PARTITIONS, 310_000, heap.entriesToFill(2) / PARTITIONS));
+            heap.awaitStore();
+            // The quota has to forget it. These requests also keep the user from being idle.
             for (int i = 1; i <= 2 * WINDOW_S; i++) {
                 Thread.sleep(1_000);
                 limited.send("other", returning + i, 0);

@@ -66,7 +66,7 @@ class HeapStartIT {
     }
 
     @Test
-    void a_snapshot_beyond_a_small_share_keeps_the_newest_after_startup() throws Exception {
+    void a_snapshot_beyond_a_small_share_moves_to_disk() throws Exception {
         int producers = 500_000;
         try (PartitionFiles files = new PartitionFiles(broker, FLOODED, 0)) {
             files.addCompactedProducers(producers);
@@ -78,8 +78,9 @@ class HeapStartIT {
         } finally {
             Guarded.append(broker, Heap.SHARE, "0.25");
         }
-        heap.assertEvictedToLastResort();
-        assertKnown(producers, producers - broker.producerIdCount() / 2);
+        heap.awaitStore();
+        assertEquals(producers, broker.producerIdCount());
+        assertKnown(producers);
     }
 
     @Test
@@ -154,13 +155,13 @@ class HeapStartIT {
         Eventually.assertAtMost(0, () -> heap.get("HeapUsedBytes") - heap.get("HeapBudgetBytes"));
         assertEquals(0, heap.get("Forgotten"));
         assertEquals(0, heap.get("HeapStep"));
-        assertKnown(endOffset, 0);
+        assertKnown(endOffset);
     }
 
-    /** The broker recognises batches from the oldest offset on, and takes a new producer. */
-    private static void assertKnown(long endOffset, long oldest) throws Exception {
+    /** The broker recognises old and new batches, and takes a new producer. */
+    private static void assertKnown(long endOffset) throws Exception {
         try (BatchSender client = heap.connect(2)) {
-            for (long offset : new long[] {oldest, (oldest + endOffset) / 2, endOffset - 1}) {
+            for (long offset : new long[] {0, endOffset / 2, endOffset - 1}) {
                 assertEquals(new Stored(Errors.NONE, offset), client.send(FLOODED, PartitionFiles.idAt(offset), 0));
             }
             assertEquals(new Stored(Errors.NONE, endOffset), client.send(FLOODED, 1, 0), "a startup refuses nobody");

@@ -3,7 +3,6 @@ package io.tollgate.it.heap;
 import static io.tollgate.it.heap.Heap.FLOODED;
 import static io.tollgate.it.heap.Heap.PARTITIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
@@ -12,6 +11,7 @@ import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
+import io.tollgate.it.agent.Store;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Topics;
 import io.tollgate.it.client.BatchSender;
@@ -55,7 +55,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Packing, the three steps and a startup, on each Kafka version. The budget holds 120 entries,
+ * Packing, the store, refusals and a startup, on each Kafka version. The budget holds 120 entries,
  * or about 10,000 packed ones, and there is no quota. The tests share a broker, so those that need
  * little state come first.
  */
@@ -65,8 +65,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Ci
 class HeapVersionsIT {
-    private static final int SHORT_IDLE_MS = 2_000;
+    private static final int WINDOW_MS = 2_000;
     private static final long DAY_MS = Duration.ofDays(1).toMillis();
+    /** With a time that is a day old, an entry would have expired by Kafka's own rule. */
+    private static final long[] CLOCKS_AHEAD_MS = {0, -DAY_MS / 2, DAY_MS};
+
     private static final int ZOOKEEPER_SESSION_MS = 6_000;
     private static final int ZOOKEEPER_TICK_MS = 3_000;
     private static final String VERIFICATION = "transaction.partition.verification.enable";
@@ -86,6 +89,7 @@ class HeapVersionsIT {
         broker = version.guarded("heap")
                 .heapMb(256)
                 .property(Heap.SHARE, "0.0002")
+                .jvmArgument(Guarded.heapWindow(WINDOW_MS))
                 .property("log.cleaner.backoff.ms", "200")
                 .property(Guarded.MAX_THROTTLE, "100")
                 .property("log.message.timestamp.after.max.ms", Long.toString(2 * DAY_MS))
@@ -106,14 +110,13 @@ class HeapVersionsIT {
     @AfterEach
     void nothing_failed() throws Exception {
         assertEquals(0, heap.get("Faults"));
+        assertEquals(0, heap.get("Forgotten"));
         assertEquals(List.of(), heap.lines("Tollgate cannot read the cluster's metadata"));
     }
 
     @Test
     @Order(1)
     void entries_transactional_ids_and_verifications_are_counted() throws Exception {
-        // The agent counts more often then.
-        heap.set(Heap.MIN_IDLE, SHORT_IDLE_MS);
         try (BatchSender client = heap.connect(2)) {
             assertEquals(0, client.flood(FLOODED, PARTITIONS, 100_000, 3));
             long entries = 3 * PARTITIONS * Heap.ENTRY_BYTES;
@@ -124,7 +127,7 @@ class HeapVersionsIT {
             long ids = 2 * 400 + "first".length() + "second".length();
             if (version.version().startsWith("3.5.")) {
                 // It verifies nothing. The pause lets a count replace the sum of what was admitted.
-                Thread.sleep(SHORT_IDLE_MS / 4);
+                Thread.sleep(WINDOW_MS / 4);
                 Eventually.assertEquals(entries + ids, () -> heap.get("HeapUsedBytes"));
                 return;
             }
@@ -133,20 +136,18 @@ class HeapVersionsIT {
                     "second", FLOODED, PARTITIONS, second.producerId(), second.producerEpoch());
             assertEquals(Errors.INVALID_TXN_STATE, unverified.error());
             Eventually.assertEquals(entries + ids + PARTITIONS * 127, () -> heap.get("HeapUsedBytes"));
-        } finally {
-            heap.set(Heap.MIN_IDLE, null);
         }
     }
 
     @Test
     @Order(2)
-    void a_packed_producer_aborts_without_a_record_and_goes_on() throws Exception {
+    void a_producer_on_disk_aborts_without_a_record_and_goes_on() throws Exception {
         try (BatchSender client = heap.connect(2)) {
             Transactional producer = Transactional.start(client, "aborts");
             producer.open();
             producer.commit();
             awaitMarkers();
-            long unpacked = packOlderEntries(client, FLOODED, 110_000);
+            long unpacked = storeOlderEntries(client, FLOODED, 1_100_000);
 
             // Without an entry, this marker would make one that expects sequence 0.
             producer.begin();
@@ -161,30 +162,30 @@ class HeapVersionsIT {
 
     @Test
     @Order(3)
-    void a_packed_zombie_stays_fenced() throws Exception {
+    void a_zombie_on_disk_stays_fenced() throws Exception {
         // As in Kafka 3.5, only the partition's entry stands in the zombie's way.
         heap.store(VERIFICATION, false);
-        heap.set(Heap.MIN_IDLE, DAY_MS);
+        heap.set(Heap.SHARE, 0.00021);
         try (BatchSender client = heap.connect(2)) {
             Transactional zombie = Transactional.start(client, "zombie");
             zombie.open();
             Transactional.start(client, "zombie");
             awaitMarkers();
-            long unpacked = packOlderEntries(client, FLOODED, 120_000);
+            long unpacked = storeOlderEntries(client, FLOODED, 1_200_000);
 
             assertEquals(Errors.INVALID_PRODUCER_EPOCH, zombie.send().error());
 
             assertTrue(heap.get("Unpacked") > unpacked, "it was not packed");
         } finally {
             heap.store(VERIFICATION, null);
-            heap.set(Heap.MIN_IDLE, null);
+            heap.set(Heap.SHARE, null);
         }
     }
 
     /** A new replica learns the producer's sequence from that batch. */
     @Test
     @Order(4)
-    void the_cleaner_keeps_the_last_batch_of_a_packed_producer() throws Exception {
+    void the_cleaner_keeps_the_last_batch_of_a_producer_on_disk() throws Exception {
         long producer = 130_000;
         Map<String, String> compacted = Map.of("cleanup.policy", "compact", "segment.ms", "3600000");
         try (Admin admin = broker.admin()) {
@@ -194,7 +195,7 @@ class HeapVersionsIT {
             client.setKey("the only key");
             assertEquals(Errors.NONE, client.send("table", producer, 0).error());
             Stored last = client.send("table", producer, 1);
-            long unpacked = packOlderEntries(client, "table", producer + 1);
+            long unpacked = storeOlderEntries(client, "table", producer + 1);
             // This record begins a new segment, so the cleaner takes the first one.
             client.setClockAhead(DAY_MS);
             assertEquals(Errors.NONE, client.send("table", producer - 1, 0).error());
@@ -211,14 +212,17 @@ class HeapVersionsIT {
     }
 
     /**
-     * Floods partition 0 with more entries than may stay unpacked.
+     * Floods partition 0 until entries of that flood are on disk, and with them all older ones.
      *
      * @return the attribute Unpacked
      */
-    private static long packOlderEntries(BatchSender client, String topic, long firstId) throws Exception {
-        assertEquals(0, client.flood(topic, 1, firstId, heap.entriesIn(2.5)));
-        heap.awaitPacking();
-        assertEquals(0, heap.get("Forgotten"));
+    private static long storeOlderEntries(BatchSender client, String topic, long firstId) throws Exception {
+        long older = broker.producerIdCount();
+        int step = heap.entriesIn(5);
+        for (int sent = 0; heap.get("StoredEntries") <= older; sent += step) {
+            assertTrue(sent < heap.entriesToFill(2), "the flood stays in the heap");
+            assertEquals(0, client.flood(topic, 1, firstId + sent, step));
+        }
         return heap.get("Unpacked");
     }
 
@@ -239,8 +243,7 @@ class HeapVersionsIT {
 
     @Test
     @Order(5)
-    void a_slow_flood_is_absorbed_whatever_times_its_records_have() throws Exception {
-        heap.set(Heap.MIN_IDLE, SHORT_IDLE_MS);
+    void a_flood_moves_to_disk_whatever_times_its_records_have() throws Exception {
         Map<String, String> transactional = Map.of("transactional.id", "open", "transaction.timeout.ms", "600000");
         try (BatchSender client = heap.connect(2);
                 KafkaProducer<String, String> open =
@@ -255,96 +258,87 @@ class HeapVersionsIT {
                     .get()
                     .offset();
             long before = broker.producerIdCount();
+            long stored = heap.get("StoredEntries");
 
-            long added = floodSlowly(client);
+            int producers = floodWithThreeClocks(client, 220_000);
 
-            heap.assertEvictedTo(1);
-            Eventually.assertEquals(before + added, () -> broker.producerIdCount() + heap.get("Forgotten"));
+            heap.awaitStore();
+            assertTrue(heap.get("StoredEntries") > stored + producers * PARTITIONS / 2);
+            assertEquals(before + producers * PARTITIONS + CLOCKS_AHEAD_MS.length, broker.producerIdCount());
             assertEquals(0, heap.get("HeapRefusals"));
-            assertEquals(0, heap.get("ForgottenEarly"));
-            assertTrue(heap.get("ForgottenIdleSeconds") >= SHORT_IDLE_MS / 1_000);
-            heap.assertLine("Tollgate forgets idle producers: ", "topic flooded", "127.0.0.2");
+            heap.assertLine("Tollgate moves producers to disk: ", "WARN", "topic flooded", "127.0.0.2");
 
+            heap.assertRecognised(client, 220_000, producers);
             assertEquals(new Stored(Errors.NONE, quiet.offset()), client.send("quiet", 200_000, 0));
-            assertTrue(heap.producers().containsKey(idle.producerId()), "a transactional producer has gone");
-            assertEquals(List.of(opened), heap.openTransactions());
+            long unpacked = heap.get("Unpacked");
+            idle.open();
+            idle.commit();
+            assertTrue(heap.get("Unpacked") > unpacked, "a transactional producer has gone");
+            Eventually.assertEquals(List.of(opened), heap::openTransactions);
             open.commitTransaction();
             Eventually.assertEquals(
                     List.of("committed late"),
                     () -> Log.read(broker, FLOODED, 1).stream()
                             .filter("committed late"::equals)
                             .toList());
-        } finally {
-            heap.set(Heap.MIN_IDLE, null);
         }
     }
 
     /**
-     * Adds over two budgets, at two thirds of the rate that is absorbed. Each of three clocks has a
-     * part of the flood, and a busy producer that sends each batch twice.
+     * Adds about two budgets. Each of three clocks has a part of the flood, and a busy producer
+     * that sends each batch twice.
      *
-     * @return the entries that it added
+     * @return the number of producers in the flood
      */
-    private static long floodSlowly(BatchSender client) throws Exception {
-        // With a time that is a day old, an entry would have expired by Kafka's own rule.
-        long[] clocksAheadMs = {0, -DAY_MS / 2, DAY_MS};
+    private static int floodWithThreeClocks(BatchSender client, long firstId) throws Exception {
         long firstBusy = 210_000;
-        long firstId = 220_000;
-        int rounds = 22;
-        int producers = heap.entriesToFill(0.08) / PARTITIONS / clocksAheadMs.length;
-        long nextId = firstId;
+        int rounds = 10;
+        int each = heap.entriesToFill(2) / PARTITIONS / CLOCKS_AHEAD_MS.length / rounds;
+        int producers = 0;
         for (int round = 0; round < rounds; round++) {
-            long began = System.nanoTime();
-            for (int clock = 0; clock < clocksAheadMs.length; clock++) {
-                client.setClockAhead(clocksAheadMs[clock]);
+            for (int clock = 0; clock < CLOCKS_AHEAD_MS.length; clock++) {
+                client.setClockAhead(CLOCKS_AHEAD_MS[clock]);
                 Stored busy = client.send(FLOODED, firstBusy + clock, round);
                 assertEquals(Errors.NONE, busy.error());
-                assertEquals(0, client.flood(FLOODED, PARTITIONS, nextId, producers));
-                nextId += producers;
+                assertEquals(0, client.flood(FLOODED, PARTITIONS, firstId + producers, each));
+                producers += each;
                 assertEquals(busy, client.send(FLOODED, firstBusy + clock, round));
             }
-            Thread.sleep(Math.max(0, SHORT_IDLE_MS * 3 / 20 - (System.nanoTime() - began) / 1_000_000));
         }
         client.setClockAhead(0);
-        Map<Long, ProducerState> known = heap.producers();
-        for (long i = 0; i < producers * clocksAheadMs.length; i++) {
-            assertFalse(known.containsKey(firstId + i), "a producer of the first round has stayed");
-            assertTrue(known.containsKey(nextId - 1 - i), "a producer of the last round has gone");
-        }
-        return (nextId - firstId) * PARTITIONS + clocksAheadMs.length;
+        return producers;
     }
 
     @Test
     @Order(6)
-    void a_fast_flood_is_refused_until_its_entries_are_idle_and_a_neighbour_passes() throws Exception {
-        try (BatchSender flood = heap.connect(4);
+    void a_flood_is_refused_while_the_store_is_blocked_and_a_neighbour_passes() throws Exception {
+        // The flood before is still the largest, so this one has its address.
+        try (BatchSender flood = heap.connect(2);
                 BatchSender neighbour = heap.connect(5)) {
             Stored paused = neighbour.send(FLOODED, 300_000, 0);
+            Store.block(broker);
             long refused = heap.floodUntilRefused(flood, 310_000);
-            assertTrue(heap.get("HeapUsedBytes") >= 2 * heap.get("HeapBudgetBytes"));
+            assertEquals(1, heap.get("StoreBlocked"));
             assertEquals(2, heap.get("HeapStep"));
             assertEquals(0, heap.get("Throttled"));
-            heap.assertLine("Tollgate refuses new producers: ", "topic flooded", "user ANONYMOUS", "127.0.0.4", "raw");
+            heap.assertLine("Tollgate refuses new producers: ", "topic flooded", "user ANONYMOUS", "127.0.0.2", "raw");
 
             assertEquals(Errors.NONE, neighbour.send(FLOODED, 300_001, 0).error());
             assertEquals(new Stored(Errors.NONE, paused.offset()), neighbour.send(FLOODED, 300_000, 0));
             assertEquals(
                     Errors.NONE, flood.send(FLOODED, PARTITIONS, 310_000, 1).error(), "a known producer");
 
-            // Instead of a wait of 15 minutes.
-            heap.set(Heap.MIN_IDLE, SHORT_IDLE_MS);
+            Store.unblock(broker);
             Eventually.assertEquals(0L, () -> heap.get("HeapStep"));
             heap.assertLine("Tollgate no longer refuses new producers: 1 request");
-            heap.assertLine("Tollgate no longer forgets idle producers: ");
             assertEquals(0, flood.flood(FLOODED, PARTITIONS, refused, 10));
-            assertEquals(0, heap.get("ForgottenEarly"));
-            heap.set(Heap.MIN_IDLE, null);
+            heap.assertRecognised(flood, 310_000, (int) (refused - 310_000));
         }
     }
 
     @Test
     @Order(7)
-    void a_startup_with_too_much_on_disk_keeps_the_newest_after_a_stop_and_after_a_kill() throws Exception {
+    void a_startup_with_too_much_for_the_heap_keeps_all_after_a_stop_and_after_a_kill() throws Exception {
         int each = heap.entriesToFill(1.2);
         stopAndEmpty();
         for (int partition = 0; partition < 3; partition++) {
@@ -354,10 +348,9 @@ class HeapVersionsIT {
             }
         }
         heap.startAgain(PARTITIONS);
-        heap.assertEvictedToLastResort();
-        heap.assertLine("Tollgate forgets active producers: ", "topic flooded");
+        heap.awaitStore();
         try (BatchSender client = heap.connect(2)) {
-            assertEquals(new Stored(Errors.NONE, each - 1), client.send(FLOODED, PartitionFiles.idAt(each - 1), 0));
+            assertRecognisesSample(client, each);
             assertEquals(new Stored(Errors.NONE, each), client.send(FLOODED, 400_000, 0), "a startup refuses nobody");
         }
         assertEquals(0, heap.get("Faults"));
@@ -368,10 +361,16 @@ class HeapVersionsIT {
             Thread.sleep(ZOOKEEPER_SESSION_MS + ZOOKEEPER_TICK_MS);
         }
         heap.startAgain(PARTITIONS);
-        heap.assertEvictedToLastResort();
+        heap.awaitStore();
         try (BatchSender client = heap.connect(2)) {
             assertEquals(new Stored(Errors.NONE, each), client.send(FLOODED, 400_000, 0));
-            assertEquals(new Stored(Errors.NONE, each - 1), client.send(FLOODED, PartitionFiles.idAt(each - 1), 0));
+            assertRecognisesSample(client, each);
+        }
+    }
+
+    private static void assertRecognisesSample(BatchSender client, int endOffset) throws Exception {
+        for (long offset = endOffset - 1; offset >= 0; offset -= 97) {
+            assertEquals(new Stored(Errors.NONE, offset), client.send(FLOODED, 3, PartitionFiles.idAt(offset), 0));
         }
     }
 
@@ -402,7 +401,6 @@ class HeapVersionsIT {
 
         Map<Long, ProducerState> known = heap.producers();
         assertEquals(3 * third + 2, known.size());
-        assertEquals(0, heap.get("Forgotten"));
         assertEquals(OptionalLong.empty(), known.get(committed).currentTransactionStartOffset());
         assertEquals(OptionalLong.of(opened), known.get(open).currentTransactionStartOffset());
         assertEquals(1, known.get(open).lastSequence());
@@ -423,9 +421,6 @@ class HeapVersionsIT {
                 BatchSender neighbour = heap.connect(7)) {
             Stored paused = neighbour.send(FLOODED, 600_000, 0);
             TransactionalIds.await(flood.connection(), "job");
-            // Only the size of the open transactions can lead to a refusal then, and not their
-            // rate.
-            heap.set(Heap.MIN_IDLE, SHORT_IDLE_MS);
 
             int refusals = openUntilNewIdIsRefused(flood);
 
@@ -436,7 +431,6 @@ class HeapVersionsIT {
             assertEquals(Errors.NONE, neighbour.send(FLOODED, 600_001, 0).error());
             Transactional.start(neighbour, "neighbour").open();
             assertEquals(refusals, heap.get("HeapRefusals"));
-            assertEquals(0, heap.get("Forgotten"));
         }
     }
 
@@ -448,7 +442,7 @@ class HeapVersionsIT {
      * @return how many requests were refused
      */
     private static int openUntilNewIdIsRefused(BatchSender flood) throws Exception {
-        int most = heap.entriesIn(Heap.LAST_RESORT) / PARTITIONS + PARTITIONS;
+        int most = heap.entriesIn(Heap.CEILING) / PARTITIONS + PARTITIONS;
         int refusals = 0;
         for (int n = 0; n < most; n++) {
             InitProducerIdResponseData answer = Transactional.ask(flood, "job-" + n);

@@ -143,17 +143,16 @@ class KafkaDefaultsIT {
 
     @Test
     @Order(5)
-    void without_the_native_library_the_last_resort_still_bounds_the_state() throws Exception {
+    void without_the_native_library_entries_still_move_to_disk() throws Exception {
         heap.set(Heap.SHARE, 0.004);
-        heap.assertEvictedToLastResort();
+        heap.awaitStore();
+        assertRetriesAreRecognised();
     }
 
     private static void assertRetriesAreRecognised() throws Exception {
-        long records = heap.records();
         try (BatchSender client = heap.connect(2)) {
-            assertEquals(0, client.flood(FLOODED, PARTITIONS, FIRST_ID, 100));
+            heap.assertRecognised(client, FIRST_ID, 100);
         }
-        assertEquals(records, heap.records());
         assertNothingIsLost();
     }
 }

@@ -98,10 +98,11 @@ class PackIT {
 
     @Test
     @Order(3)
-    void a_restart_loses_nothing() throws Exception {
+    void a_restart_leaves_the_packed_entries_on_disk_and_loses_nothing() throws Exception {
         broker.stop();
         stale = Files.readAllBytes(latestPackedFile(3));
         heap.startAgain(PARTITIONS);
+        assertTrue(heap.get("StoredEntries") >= PRODUCERS * PARTITIONS - heap.entriesIn(1));
         assertNothingIsLost();
     }
 

@@ -3,11 +3,12 @@ package io.tollgate.it.heap;
 import static io.tollgate.it.heap.Heap.FLOODED;
 import static io.tollgate.it.heap.Heap.PARTITIONS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.Ci;
 import io.tollgate.it.Size;
+import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.agent.Store;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
 import org.apache.kafka.common.protocol.Errors;
@@ -21,6 +22,7 @@ class PackModeIT {
     private static final String TINY_SHARE = "0.0005";
 
     private static final int SAMPLES = 200;
+    private static final int WHILE_BLOCKED = 100;
 
     @Test
     void a_switch_to_pack_ends_the_refusals_and_a_flood_loses_nothing() throws Exception {
@@ -35,15 +37,17 @@ class PackModeIT {
             broker.createTopic(FLOODED, PARTITIONS);
             long endId = FIRST_ID + producers;
             try (BatchSender flood = heap.connect(2)) {
+                Store.block(broker);
                 long refused = heap.floodUntilRefused(flood, FIRST_ID);
                 Guarded.setMode(broker, "pack");
-                assertEquals(0, flood.flood(FLOODED, PARTITIONS, refused, (int) (endId - refused)), "refused");
+                assertEquals(0, flood.flood(FLOODED, PARTITIONS, refused, WHILE_BLOCKED), "refused");
+                heap.assertLine("Tollgate in mode pack would refuse new producers: ", "WARN", "topic flooded");
+                Store.unblock(broker);
+                long nextId = refused + WHILE_BLOCKED;
+                assertEquals(0, flood.flood(FLOODED, PARTITIONS, nextId, (int) (endId - nextId)), "refused");
             }
-            heap.awaitPacking();
-            for (String step : new String[] {"forget idle", "refuse new", "forget active"}) {
-                heap.assertLine("Tollgate in mode pack would " + step + " producers: ", "WARN", "topic flooded");
-            }
-            assertTrue(heap.packedBudgets() > 4 * Heap.LAST_RESORT, heap.packedBudgets() + " budgets");
+            heap.assertLine("Tollgate moves producers to disk: ", "WARN", "topic flooded");
+            Eventually.assertAtLeast(producers * PARTITIONS - heap.entriesToFill(1), () -> heap.get("StoredEntries"));
             assertNothingIsLost(heap, endId);
 
             // The logs load in mode enforce, because the dynamic config arrives after that.

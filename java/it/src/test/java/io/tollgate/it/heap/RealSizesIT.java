@@ -34,7 +34,7 @@ class RealSizesIT {
     /** The agent remembers up to this number of new producer IDs, to name their clients. */
     private static final int REMEMBERED_IDS = 8_192;
 
-    private static final int SHORT_IDLE_MS = 1_000;
+    private static final int WINDOW_MS = 1_000;
     private static final String SCALA_TABLE = "[Lscala.collection.mutable.HashSet$Node;";
 
     private interface Work {
@@ -66,7 +66,7 @@ class RealSizesIT {
                 .jvmArgument("-XX:+Use" + collector + "GC")
                 .property(Guarded.MAX_THROTTLE, "5")
                 // The agent counts more often then.
-                .property(Heap.MIN_IDLE, Integer.toString(SHORT_IDLE_MS));
+                .jvmArgument(Guarded.heapWindow(WINDOW_MS));
         try (BrokerProcess broker = settings.start();
                 BatchSender sender = new BatchSender(broker, "", "127.0.0.2")) {
             heap = new Heap(broker);
@@ -260,7 +260,7 @@ class RealSizesIT {
 
     /** Waits for a count that no estimate from a request is part of. */
     private long counted() throws Exception {
-        Thread.sleep(SHORT_IDLE_MS / 2);
+        Thread.sleep(WINDOW_MS / 2);
         return heap.get("HeapUsedBytes") + heap.get("ClientSensorBytes");
     }
 

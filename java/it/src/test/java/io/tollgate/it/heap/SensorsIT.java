@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Producers that number their client IDs, on a broker that has a quota for one other client ID. The
- * sensors of about 40 clients fill their share, and twice as many endanger the heap.
+ * sensors of about 40 clients fill their share.
  */
 @ParameterizedClass(name = "{0}")
 @BesideOtherClasses
@@ -113,6 +113,8 @@ class SensorsIT {
 
     @Test
     void a_fast_flood_is_refused_without_new_sensors_and_a_throttled_client_stays_so() throws Exception {
+        // The sensors of about 160 clients then reach the refusal threshold.
+        heap.set(Heap.SHARE, 0.0005);
         try (BatchSender flood = heap.connect(3);
                 BatchSender neighbour = heap.connect(4)) {
             long expired = heap.get("ExpiredClientSensors");
@@ -134,11 +136,13 @@ class SensorsIT {
                     assertTrue(throttleMs > 0, "its sensor has gone");
                     timelyChecks++;
                 }
-                assertTrue(heap.get("ClientSensorBytes") < heap.get("HeapBudgetBytes"));
+                assertTrue(heap.get("ClientSensorBytes") < Heap.CEILING * heap.get("HeapBudgetBytes"));
             }
             heap.assertLine("Tollgate refuses new producers: ", "sensors of client quotas", "127.0.0.3");
             neighbour.connection().setClientId("neighbour");
             assertEquals(Errors.NONE, neighbour.send(FLOODED, nextId++, 0).error());
+        } finally {
+            heap.set(Heap.SHARE, null);
         }
         awaitShare();
     }

@@ -130,7 +130,7 @@ class WideTransactionsIT {
             }
             assertNotNull(refused);
             double budgets = (double) heap.get("HeapUsedBytes") / heap.get("HeapBudgetBytes");
-            assertTrue(budgets > 2 && budgets < Heap.LAST_RESORT, budgets + " budgets");
+            assertTrue(budgets > 2 && budgets < Heap.CEILING, budgets + " budgets");
             heap.assertLine("Tollgate refuses new producers: ", "127.0.0.2");
 
             long refusals = heap.get("HeapRefusals");

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.agent.Store;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.client.RawProducer;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Ci
 class GuideIT {
-    private static final String IDLE_TIME = "producer.id.quota.min.idle.ms";
     private static final String TOPIC = "orders";
     private static final int HEAP_MB = 512;
     private static final int PARTITIONS = 50;
@@ -48,7 +48,7 @@ class GuideIT {
         try (BrokerProcess started = Guarded.broker("guide")
                         .heapMb(HEAP_MB)
                         .property("producer.id.quota.heap.share", "0.002")
-                        .property(IDLE_TIME, "20000")
+                        .jvmArgument(Guarded.heapWindow(15_000))
                         .property("producer.id.expiration.check.interval.ms", "1000")
                         .start();
                 RawProducer client = new RawProducer(started, "", 60_000)) {
@@ -59,9 +59,8 @@ class GuideIT {
             broker.createTopic(TOPIC, PARTITIONS);
             status(0, "watches");
             pack();
-            forgetIdle();
+            moveToDisk();
             refuse();
-            forgetActive();
             recover();
             checkLog();
             checkSamples();
@@ -72,25 +71,20 @@ class GuideIT {
     }
 
     private void pack() throws Exception {
-        leakUntil(() -> total("HeapLimitPercent") >= 5);
+        leakUntil(() -> total("PackedEntries") > 10_000);
         status(0, "keeps producers packed");
         expect("\t" + (nextId - FIRST_ID) * PARTITIONS, page.run("ProducerIdCount"));
         expect(TOPIC, page.run("tollgate advise"));
-        leakUntil(() -> total("HeapLimitPercent") >= 72);
-        status(1, "client.id \"checkout\"");
-        assertEquals(0, total("Forgotten"));
     }
 
-    private void forgetIdle() throws Exception {
-        leakUntil(() -> total("Forgotten") > 0 || total("HeapLimitPercent") == 100);
-        Eventually.assertEquals(1L, () -> total("HeapStep"));
-        // Nothing is idle from here on, as in a leak that has become much faster.
-        set(IDLE_TIME, "900000");
-        status(1, "forgets idle producers");
+    private void moveToDisk() throws Exception {
+        leakUntil(() -> total("StoredEntries") > 0);
+        status(1, "keeps producers on disk");
         assertEquals(0, total("HeapRefusals"));
     }
 
     private void refuse() throws Exception {
+        Store.block(broker);
         Errors error;
         do {
             error = newProducer(checkout);
@@ -101,24 +95,13 @@ class GuideIT {
         try (RawProducer bystander = new RawProducer(broker, "", 60_000, "127.0.0.2")) {
             assertEquals(Errors.NONE, newProducer(bystander));
         }
-        assertEquals(0, total("ForgottenEarly"));
     }
 
-    private void forgetActive() throws Exception {
-        Guarded.setMode(broker, "pack");
-        leakUntil(() -> total("PackedBytes") > 2.6 * total("HeapBudgetBytes"));
-        assertEquals(0, total("ForgottenEarly"));
-        Guarded.setMode(broker, "enforce");
-        Eventually.assertAbove(0, () -> total("ForgottenEarly"));
-        Eventually.assertEquals(3L, () -> total("HeapStep"));
-        status(2, "forgets active producers");
-    }
-
-    /** The two settings stand in for a day of waiting. */
     private void recover() throws Exception {
+        Store.unblock(broker);
+        // This setting stands in for a day of waiting.
         set("producer.id.expiration.ms", "1000");
         Eventually.assertEquals(0L, () -> total("PackedEntries"));
-        set(IDLE_TIME, "1000");
         Eventually.assertEquals(0L, () -> total("HeapStep"));
         status(0, "watches");
     }
@@ -127,7 +110,7 @@ class GuideIT {
         String log = page.run("grep ");
         transcript.append(log).append('\n');
         int previous = -1;
-        for (String action : List.of("packs", "forgets idle", "refuses new", "forgets active")) {
+        for (String action : List.of("packs", "moves", "cannot move", "refuses new")) {
             int position = log.indexOf("Tollgate " + action + " producers");
             assertTrue(position > previous, action + " is missing or out of order: " + log);
             previous = position;

@@ -13,8 +13,7 @@ import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Topics;
 import io.tollgate.it.client.BatchSender;
 import io.tollgate.it.client.BatchSender.Stored;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,9 +26,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Broker 2 holds a leak at one budget by forgetting, and is killed. Kafka's replay then brings back
- * over three budgets. The broker also follows a small topic to which a mirror writes old records.
- * In CI, the lives crash Kafka's real logs in such a leak.
+ * Broker 2 has most of a leak on disk, and is killed. Its store is then gone, and Kafka's replay
+ * brings back over three budgets. The broker also follows a small topic to which a mirror writes
+ * old records. In CI, the lives crash Kafka's real logs in such a leak.
  */
 @Release
 class LeakCrashIT {
@@ -40,11 +39,14 @@ class LeakCrashIT {
     private static final int NEW_PRODUCERS = 200;
 
     private final Random random = new Random(1);
+    /** The leak's producer IDs, by the offsets of their batches. */
+    private final List<Long> leaked = new ArrayList<>();
+
     private long leakedId;
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("io.tollgate.it.agent.KafkaVersion#ends")
-    void after_a_crash_nobody_is_refused_and_a_mirror_keeps_its_producers(KafkaVersion version) throws Exception {
+    void after_a_crash_nobody_is_refused_and_each_retry_is_recognised(KafkaVersion version) throws Exception {
         Map<Integer, BrokerBuilder> builders = new HashMap<>();
         try (BrokerCluster cluster =
                         BrokerCluster.start(2, id -> builders.computeIfAbsent(id, it -> node(version, id)));
@@ -62,20 +64,18 @@ class LeakCrashIT {
             mirror(cluster.node(1), MIRRORED, MIRRORED + 1);
             broker.start();
             Topics.awaitLeaders(admin, LEAK, PARTITIONS);
-            // With a small budget, the broker forgets the replayed entries only after its startup.
-            Eventually.assertAbove(0, () -> Guarded.total(broker, "Forgotten"));
             awaitOneBudget(broker);
             leak(broker, NEW_PRODUCERS);
+            assertLeakIsKnown(broker);
             cluster.awaitInSync(admin, MIRROR);
             cluster.reassign(admin, MIRROR, replicas -> List.of(2));
             Topics.awaitLeaders(admin, MIRROR, 1);
             mirror(broker, 0, MIRRORED);
-            for (String counter : List.of("ForgottenEarly", "HeapRefusals", "Faults")) {
+            for (String counter : List.of("Forgotten", "HeapRefusals", "Faults")) {
                 assertEquals(0, Guarded.total(broker, counter), counter);
             }
 
             broker.kill();
-            assertTrue(Files.exists(idleFile(broker)));
             builders.get(2).agent(null).heapMb(512);
             broker.start();
             Topics.awaitLeaders(admin, LEAK, PARTITIONS);
@@ -87,21 +87,23 @@ class LeakCrashIT {
         return version.guarded("leak-crash-" + id)
                 .heapMb(128)
                 .property("producer.id.quota.heap.share", "0.001")
-                .property("producer.id.quota.min.idle.ms", "4000")
                 .property("transaction.state.log.replication.factor", "1");
     }
 
-    private static Path idleFile(BrokerProcess broker) {
-        return broker.data().resolve(LEAK + "-0/tollgate.idle");
-    }
-
     private void leakOverThreeBudgets(BrokerProcess broker) throws Exception {
-        while (Guarded.total(broker, "Forgotten") <= 3 * Guarded.total(broker, "PackedEntries")) {
+        while (Guarded.total(broker, "StoreBytes") <= 3 * Guarded.total(broker, "HeapBudgetBytes")) {
+            assertTrue(leaked.size() < 20_000, "the leak does not move to disk");
             leak(broker, 650);
             awaitOneBudget(broker);
         }
-        assertEquals(0, Guarded.total(broker, "ForgottenEarly"));
-        Eventually.assertEquals(true, () -> Files.exists(idleFile(broker)));
+    }
+
+    private void assertLeakIsKnown(BrokerProcess broker) throws Exception {
+        try (BatchSender client = new BatchSender(broker, "", "127.0.0.2")) {
+            for (int offset = 0; offset < leaked.size(); offset++) {
+                assertEquals(new Stored(Errors.NONE, offset), client.send(LEAK, PARTITIONS, leaked.get(offset), 0));
+            }
+        }
     }
 
     private static void awaitOneBudget(BrokerProcess broker) throws Exception {
@@ -113,6 +115,7 @@ class LeakCrashIT {
         try (BatchSender client = new BatchSender(broker, "", "127.0.0.2")) {
             for (int i = 0; i < producers; i++) {
                 leakedId += random.nextLong(1, 1L << 44);
+                leaked.add(leakedId);
                 assertEquals(
                         Errors.NONE, client.send(LEAK, PARTITIONS, leakedId, 0).error());
             }

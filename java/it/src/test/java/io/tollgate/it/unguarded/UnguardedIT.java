@@ -55,10 +55,8 @@ class UnguardedIT {
     private static final String VERSION = System.getProperty("tollgate.version");
     private static final String COMMIT = System.getProperty("tollgate.test.commit");
     private static final String BUILD = VERSION + (COMMIT.equals("unknown") ? "" : ", commit " + COMMIT);
-    private static final String STILL_PACKS =
-            ". Only packing and forgetting go on (heap budget 128 MB, version " + BUILD + "). Nobody is"
-                    + " refused, so transactions can fill the heap, and a large flood can cost active producers"
-                    + " their entries";
+    private static final String STILL_PACKS = ". Only packing goes on (heap budget 128 MB, version " + BUILD
+            + "). Nobody is" + " refused, so transactions can fill the heap";
     private static final String ADVICE = "remove this setting to use the library inside the jar";
     private static final int AARCH64 = 183;
     private static final int X86_64 = 62;

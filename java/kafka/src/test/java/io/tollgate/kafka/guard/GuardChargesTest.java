@@ -76,8 +76,9 @@ class GuardChargesTest extends Simulation {
     }
 
     @Test
-    void too_many_entries_make_the_coordinator_refuse_new_producers_of_a_flood() {
-        fill(first.get(0), 0, 3 * BUDGET);
+    void a_full_disk_makes_the_coordinator_refuse_new_producers_of_a_flood() {
+        machine.freeBytes = () -> 0;
+        fill(first.get(0), 0, BUDGET);
         // Without partitions, so that no refusal is for an open transaction.
         floodUntilRefused(() -> broker.addPartitions(LEAK, newProducerId(), List.of()));
         assertEquals(1, broker.refused());
