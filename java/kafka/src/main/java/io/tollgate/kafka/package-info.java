@@ -1,8 +1,8 @@
 /**
  * The agent that keeps producer state from filling the heap of an unmodified Kafka broker. It packs
- * that state, moves it to disk, and refuses producers only if that is not enough. It also has a quota.
- * It is one jar, loaded by one {@code -javaagent} line, with its settings in the broker's own
- * properties file.
+ * that state, moves it to disk, and refuses producers only if that is not enough. It also has a
+ * quota. It is one jar, loaded by one {@code -javaagent} line, with its settings in the broker's
+ * own properties file.
  *
  * <p>Priorities, in this order:
  * <ol>

@@ -118,7 +118,8 @@ class HeapStore {
             inTurns(before, now, SEND, sent);
             List<String> send = cost("a new producer, 20 in each request", before, now, SEND, sent, "1.1");
 
-            // A smaller budget moves nearly all entries to disk, so that the retries come from there.
+            // A smaller budget moves nearly all entries to disk, so that the retries come from
+            // there.
             setBudget(guarded, SMALL_BUDGET_MB);
             setBudget(baseline, SMALL_BUDGET_MB);
             Eventually.assertAbove(0.9 * now.flood.sent(), () -> Guarded.total(now.broker(), "StoredEntries"));

@@ -114,7 +114,8 @@ public final class LogProbe implements LogProbeMBean {
         long segment = log.activeSegment().baseOffset();
         double longestMs = 0;
         while (!isOver.get()) {
-            // A roll adds its segment before it writes the snapshot, so this is read an append early.
+            // A roll adds its segment before it writes the snapshot, so this is read an append
+            // early.
             long earlierSegment = segment;
             segment = log.activeSegment().baseOffset();
             Thread.sleep(1);

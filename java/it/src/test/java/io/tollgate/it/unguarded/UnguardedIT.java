@@ -56,7 +56,7 @@ class UnguardedIT {
     private static final String COMMIT = System.getProperty("tollgate.test.commit");
     private static final String BUILD = VERSION + (COMMIT.equals("unknown") ? "" : ", commit " + COMMIT);
     private static final String STILL_PACKS = ". Only packing goes on (heap budget 128 MB, version " + BUILD
-            + "). Nobody is" + " refused, so transactions can fill the heap";
+            + "). Nobody is refused, so transactions can fill the heap";
     private static final String ADVICE = "remove this setting to use the library inside the jar";
     private static final int AARCH64 = 183;
     private static final int X86_64 = 62;

@@ -7,7 +7,9 @@ import org.apache.kafka.storage.internals.log.LogDirFailureChannel;
 public final class LogDirectories {
     private LogDirectories() {}
 
-    /** Takes the log directory of this UnifiedLog offline. It returns at once, and takes no lock. */
+    /**
+     * Takes the log directory of this UnifiedLog offline. It returns at once, and takes no lock.
+     */
     public static void fail(Object log, IOException cause) {
         try {
             LogDirFailureChannel channel = (LogDirFailureChannel) Reflection.call(log, "logDirFailureChannel");

@@ -11,7 +11,10 @@ public enum Capability {
     THROTTLE,
     /** Count the state against the heap's budget. */
     COUNT,
-    /** All that loses nothing: pack entries, move them to disk, split snapshots, and remove idle sensors. */
+    /**
+     * All that loses nothing: pack entries, move them to disk, split snapshots, and remove idle
+     * sensors.
+     */
     PACK,
     /** Remove idle verifications sooner than Kafka would. */
     DROP_VERIFICATIONS,

@@ -9,7 +9,8 @@ import io.tollgate.kafka.report.Context;
 /**
  * Protects a broker on which the native library does not load. Only the engine in that library can
  * tell new producers from known ones, so this guard checks no requests and refuses none. The agent
- * still packs entries and moves them to disk, to keep within its heap budget, because that code is plain Java.
+ * still packs entries and moves them to disk, to keep within its heap budget, because that code is
+ * plain Java.
  */
 public final class PackingGuard implements BrokerGuard {
     private final Context context;

@@ -39,9 +39,9 @@ import java.util.function.BooleanSupplier;
  * The root object of the heap budget, of which each JVM has one. It creates and connects the
  * components, and has no rule of its own. No component refers back to it.
  *
- * <p>It runs the <i>background thread</i> ({@code tollgate-heap}), which counts, packs and moves entries.
- * That thread runs from the first broker's startup to the last broker's shutdown. So Kafka's
- * command line tools, which may load the agent too, get no thread.
+ * <p>It runs the <i>background thread</i> ({@code tollgate-heap}), which counts, packs and moves
+ * entries. That thread runs from the first broker's startup to the last broker's shutdown. So
+ * Kafka's command line tools, which may load the agent too, get no thread.
  */
 public final class HeapBudget {
     // These fields are package-private for BudgetMember and for tests.
@@ -95,7 +95,6 @@ public final class HeapBudget {
         coordinators = new Coordinators(brokers, logs, usage, this::wake, parts);
         UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, coordinators, diagnostics);
         packer = new Packer(jvm, planner, logs, usage, steps);
-
         merger = new Merger(planner, logs, usage, stockLimit);
         refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
         sensors = new Sensors(usage, jvm, steps, planner, parts);

@@ -72,7 +72,6 @@ public final class LogEvents implements TrackedLog.Listener {
             Faults faults) {
         this.jvm = jvm;
         this.planner = planner;
-
         this.logs = logs;
         this.usage = usage;
         this.packer = packer;
@@ -156,7 +155,6 @@ public final class LogEvents implements TrackedLog.Listener {
      */
     public void added(TrackedLog log, long producerId) {
         assert log.mayChange();
-
         Plan plan = planner.current(log.phase());
         if (!oldProducers.isOn() && !plan.policy().isOn()) {
             return;

@@ -18,8 +18,8 @@ import io.tollgate.kafka.seen.OldProducers;
 
 /**
  * One pass of the background thread, called a <i>tick</i>: it measures producer state, decides what
- * to do about it (the {@link Plan}), packs, moves entries to disk and reports. Only the background thread uses
- * this class, and it holds no lock between those actions.
+ * to do about it (the {@link Plan}), packs, moves entries to disk and reports. Only the background
+ * thread uses this class, and it holds no lock between those actions.
  */
 final class Tick {
     /** The longest pause between two ticks, in milliseconds. */
@@ -40,7 +40,6 @@ final class Tick {
     private final Refuser refuser;
     private final Sensors sensors;
     private final Snapshots snapshots;
-
     private final RemovalEstimate removal;
     private final StepReporter steps;
     private final Forecaster forecaster;
@@ -75,7 +74,6 @@ final class Tick {
         this.refuser = refuser;
         this.sensors = sensors;
         this.snapshots = snapshots;
-
         this.removal = removal;
         this.steps = steps;
         this.forecaster = forecaster;
@@ -106,7 +104,6 @@ final class Tick {
         Plan plan = planner.renew();
         sensors.tick(plan);
         snapshots.tick(policy);
-
         steps.tick(policy, jvm.nowMs());
         forecaster.tick(plan, jvm.nowMs());
         boolean hasBacklog = oldProducers.catchUp();

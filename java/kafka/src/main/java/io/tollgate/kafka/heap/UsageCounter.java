@@ -25,7 +25,6 @@ final class UsageCounter {
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
-
     private final Coordinators coordinators;
     private final HeapDiagnostics diagnostics;
 
@@ -48,7 +47,6 @@ final class UsageCounter {
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
-
         this.coordinators = coordinators;
         this.diagnostics = diagnostics;
     }
@@ -71,13 +69,9 @@ final class UsageCounter {
         }
     }
 
-    /**
-     * Records each log's end offset with its time, and measures the log's producer
-     * state.
-     */
+    /** Records each log's end offset with its time, and measures the log's producer state. */
     void sampleLogs(Policy policy, long elapsedMs, long nowMs) {
         for (TrackedLog log : logs.open()) {
-
             log.observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), policy.windowMs());
             log.verifications().endRequestsBefore(nowMs - policy.verificationMs());
         }

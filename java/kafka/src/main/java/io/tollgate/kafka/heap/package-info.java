@@ -7,7 +7,8 @@
  * <p>The subpackages do the work: {@code policy} decides, {@code state} counts, {@code steps} acts,
  * and {@code snapshot} uses the disks. Three classes here call them, one for each source of events:
  * {@link Tick} for the background thread, {@link LogEvents} for Kafka's logs, and {@link HeapGuard}
- * for requests. {@link HeapBudget} connects all these, and {@link BudgetMember} joins a broker to it.
+ * for requests. {@link HeapBudget} connects all these, and {@link BudgetMember} joins a broker to
+ * it.
  *
  * <p>{@link io.tollgate.kafka.heap.state.TrackedLog} explains the order of the locks.
  */

@@ -79,7 +79,9 @@ public final class HeapCallbacks {
         }
     }
 
-    /** Closes the files of a log's store. Kafka has taken the log's last snapshot, or takes none. */
+    /**
+     * Closes the files of a log's store. Kafka has taken the log's last snapshot, or takes none.
+     */
     public static void hasClosed(Object manager) {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {

@@ -18,7 +18,8 @@ import java.util.Map;
 
 /**
  * Called when Kafka writes, reads, syncs or deletes a producer snapshot. Public only because
- * Kafka's package calls it. Writing and reading throw only what Kafka's own code would for Kafka's own file, unless the log's store has failed.
+ * Kafka's package calls it. Writing and reading throw only what Kafka's own code would for Kafka's
+ * own file, unless the log's store has failed.
  */
 public final class SnapshotCallbacks {
     private SnapshotCallbacks() {}

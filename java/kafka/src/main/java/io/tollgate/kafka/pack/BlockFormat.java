@@ -116,7 +116,10 @@ final class BlockFormat {
         return entries;
     }
 
-    /** Returns the index of a producer's entry in the block that begins at {@code at}, or -1. Decodes only the IDs. */
+    /**
+     * Returns the index of a producer's entry in the block that begins at {@code at}, or -1.
+     * Decodes only the IDs.
+     */
     static int indexOf(byte[] bytes, int at, long producerId) {
         Reader in = new Reader(bytes, at);
         int count = in.count();

@@ -54,7 +54,8 @@ public final class Chains {
     }
 
     /**
-     * Passes a snapshot's chain to the sink, beginning with the full file, whose entries stay on disk. Passes nothing unless all files of the chain have the right checksum.
+     * Passes a snapshot's chain to the sink, beginning with the full file, whose entries stay on
+     * disk. Passes nothing unless all files of the chain have the right checksum.
      */
     public void read(SplitSnapshot snapshot, Sink sink) throws UnusableFileException {
         List<PackedFile> chain = chainOf(snapshot.fileId());

@@ -8,7 +8,8 @@ import java.util.NoSuchElementException;
 
 /**
  * An iterator over the entries that a {@link ProducerMap} had when the iterator was created: first
- * the unpacked ones, then the packed ones in the heap from the highest producer ID down, and then those on disk. It holds one decoded {@link Chunk} at a time.
+ * the unpacked ones, then the packed ones in the heap from the highest producer ID down, and then
+ * those on disk. It holds one decoded {@link Chunk} at a time.
  *
  * <p>A packed entry is returned as a copy, so changing it in place does not affect the map.
  */
@@ -56,7 +57,6 @@ final class EntryIterator<E> implements Iterator<Map.Entry<Long, E>> {
         if (!hasNext()) {
             throw new NoSuchElementException();
         }
-
         PackedEntry entry = chunkEntries.remove(chunkEntries.size() - 1);
         packedLeft--;
         return toMapEntry(entry.producerId(), codec.fromPacked(entry));

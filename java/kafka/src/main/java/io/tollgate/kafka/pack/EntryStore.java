@@ -156,8 +156,8 @@ public final class EntryStore {
     }
 
     /**
-     * Adds entries in a new run, and returns its size in bytes. If this throws, nothing has changed.
-     * The caller must hold the log's lock.
+     * Adds entries in a new run, and returns its size in bytes. If this throws, nothing has
+     * changed. The caller must hold the log's lock.
      *
      * @param blocks sorted blocks, none of whose producers has an entry in the store
      */
@@ -181,7 +181,10 @@ public final class EntryStore {
         replace(List.of(), files.adopt(file, isLive));
     }
 
-    /** Puts a run in the place of these neighbouring runs, or after all runs if there are none. The caller closes their files. */
+    /**
+     * Puts a run in the place of these neighbouring runs, or after all runs if there are none. The
+     * caller closes their files.
+     */
     synchronized void replace(List<Run> replaced, Run run) {
         int index = replaced.isEmpty() ? runs.size() : runs.indexOf(replaced.get(0));
         if (run.entries() > 0) {
@@ -206,8 +209,8 @@ public final class EntryStore {
     }
 
     /**
-     * Reads one extent in which some entries have expired, and counts them. Returns false if no such
-     * extent is left, so that {@link #entries} is exact.
+     * Reads one extent in which some entries have expired, and counts them. Returns false if no
+     * such extent is left, so that {@link #entries} is exact.
      */
     public synchronized boolean sweepNext() {
         for (Run run : runs) {
@@ -237,14 +240,16 @@ public final class EntryStore {
         return run.merge == null && !run.file.isClosed();
     }
 
-    /** Returns the extents of each run. They stay readable while the caller holds the log's lock. */
+    /**
+     * Returns the extents of each run. They stay readable while the caller holds the log's lock.
+     */
     synchronized List<List<Chunk>> chunks() {
         return runs.stream().map(Run::chunks).toList();
     }
 
     /**
-     * Returns the producer IDs in ascending groups. The iterator needs no lock, and outlives merges.
-     * It may miss an entry that enters or leaves the store meanwhile.
+     * Returns the producer IDs in ascending groups. The iterator needs no lock, and outlives
+     * merges. It may miss an entry that enters or leaves the store meanwhile.
      */
     public Iterator<long[]> producerIds() {
         return new Iterator<>() {

@@ -9,7 +9,8 @@ import java.util.zip.CRC32C;
 
 /**
  * About {@value #TARGET_BYTES} bytes of a {@link Run}'s file: neighbouring blocks, each after its
- * length. The heap has only their position, checksum and bounds, so each use of an entry reads them.
+ * length. The heap has only their position, checksum and bounds, so each use of an entry reads
+ * them.
  *
  * <p>The file never changes. An entry is <i>live</i> unless a bit here marks it as removed, or it
  * has expired. An extent is immutable too: a change returns a new one.
@@ -153,7 +154,9 @@ final class Extent extends Chunk {
         return changes ? new Extent(this, Bounds.of(this), removed, upToMs) : this;
     }
 
-    /** Returns this extent with its expired entries marked as removed, so that its count is exact. */
+    /**
+     * Returns this extent with its expired entries marked as removed, so that its count is exact.
+     */
     Extent sweep() {
         BitSet more = copyOfRemoved();
         Bounds ofLive = Bounds.of(entries(more));

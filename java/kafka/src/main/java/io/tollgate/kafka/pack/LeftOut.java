@@ -22,7 +22,8 @@ import java.util.Queue;
  */
 public final class LeftOut {
     /**
-     * The estimate's safety margin: it assumes only half of the capacity. The unpacked entries are only sampled, and a shutdown keeps an earlier snapshot that has most of the capacity.
+     * The estimate's safety margin: it assumes only half of the capacity. The unpacked entries are
+     * only sampled, and a shutdown keeps an earlier snapshot that has most of the capacity.
      */
     private static final int SAFETY_DIVISOR = 2;
 
@@ -35,7 +36,8 @@ public final class LeftOut {
     /**
      * A group of {@code count} entries of one kind, whose ranks are at most {@code rank}.
      *
-     * @param block the block that holds these entries, or null if they are unpacked, decoded or on disk
+     * @param block the block that holds these entries, or null if they are unpacked, decoded or on
+     *     disk
      */
     private record Group(long rank, long count, Block block) {}
 

@@ -9,10 +9,10 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
- * The packed producer entries of one log that are in the heap, as an immutable list of {@link Block}s that
- * is sorted by producer ID. A block encodes up to 128 entries, and a {@link Page} groups up to 128
- * blocks. A change
- * returns a new list, which shares the unchanged blocks and pages with this one.
+ * The packed producer entries of one log that are in the heap, as an immutable list of {@link
+ * Block}s that is sorted by producer ID. A block encodes up to 128 entries, and a {@link Page}
+ * groups up to 128 blocks. A change returns a new list, which shares the unchanged blocks and pages
+ * with this one.
  */
 public final class PackedEntries {
     public static final PackedEntries EMPTY = new PackedEntries(List.of());
@@ -205,7 +205,6 @@ public final class PackedEntries {
         List<Range> ranges = new ArrayList<>();
         int blocksInLast = BLOCKS_PER_RANGE;
         for (Page page : pages) {
-
             for (Block block : page.blocks()) {
                 if (!matches.test(block)) {
                     blocksInLast = BLOCKS_PER_RANGE;

@@ -28,7 +28,8 @@ import java.util.TreeSet;
  *   <li>It empties the files whose entries have all expired.
  *   <li>It turns each older full file into a <i>delta file</i>, which has only what differs from
  *       the next newer file, its <i>base</i>.
- *   <li>It <i>trims</i> the newest full file, if most of its entries have expired. That rewrites the file without them.
+ *   <li>It <i>trims</i> the newest full file, if most of its entries have expired. That rewrites
+ *       the file without them.
  * </ul>
  *
  * <p>Each step replaces one file by a rename, after the new file and its base are on the disk. So

@@ -23,7 +23,8 @@ import java.util.function.Function;
 /**
  * Replaces the map from producer ID to entry in Kafka's {@code ProducerStateManager}. An entry is
  * either <i>unpacked</i>, as Kafka's own object, or <i>packed</i>: compressed without loss. A
- * lookup unpacks the entry, so Kafka finds each entry as it left it. Packed entries are in the heap, or on disk in the {@link EntryStore}.
+ * lookup unpacks the entry, so Kafka finds each entry as it left it. Packed entries are in the
+ * heap, or on disk in the {@link EntryStore}.
  *
  * <p>Kafka changes an entry in place just after it has looked it up. So only a thread that holds
  * the log's lock may {@link #pack}. The map has a monitor, too, because tiered storage clears it
@@ -72,7 +73,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
      */
     public interface Owner {
         /**
-         * Called just before a lookup unpacks an entry. The map does not hold its monitor, so the owner may pack other entries in this call.
+         * Called just before a lookup unpacks an entry. The map does not hold its monitor, so the
+         * owner may pack other entries in this call.
          *
          * @return whether there is capacity for one more unpacked entry. If not, the entry gets
          *     unpacked anyway, but is usually probationary
@@ -116,12 +118,16 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     private int largestSize;
 
     /**
-     * The timestamp of the newest entry that a stock broker would still have, but that this map could not load. It is {@link #NOTHING_MISSING} if there is no such entry.
+     * The timestamp of the newest entry that a stock broker would still have, but that this map
+     * could not load. It is {@link #NOTHING_MISSING} if there is no such entry.
      */
     @GuardedBy("this")
     private long newestMissingMs = NOTHING_MISSING;
 
-    /** The packed entries in the heap. The field is volatile so that {@link #packed()} needs no lock. */
+    /**
+     * The packed entries in the heap. The field is volatile so that {@link #packed()} needs no
+     * lock.
+     */
     @GuardedBy("this")
     private volatile PackedEntries packed = PackedEntries.EMPTY;
 
@@ -539,7 +545,8 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         }
 
         /**
-         * Returns a spliterator of unknown size. A stream must not rely on {@link #size}, which can include expired entries on disk.
+         * Returns a spliterator of unknown size. A stream must not rely on {@link #size}, which can
+         * include expired entries on disk.
          */
         @Override
         public Spliterator<T> spliterator() {

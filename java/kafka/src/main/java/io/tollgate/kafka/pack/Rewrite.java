@@ -5,7 +5,8 @@ import java.util.function.Predicate;
 
 /**
  * The ways to rewrite a {@link PackedFile}, which holds further entries for one of Kafka's producer
- * snapshots. No rewrite changes the <i>live</i> entries that a load of that snapshot gives: those that have not expired.
+ * snapshots. No rewrite changes the <i>live</i> entries that a load of that snapshot gives: those
+ * that have not expired.
  *
  * <p>A <i>full file</i> needs no other. A <i>delta file</i> has only what differs from the file of
  * a later snapshot, its <i>base</i>. A <i>tombstone</i> in a delta file tells a load to ignore the

@@ -78,8 +78,8 @@ final class Run {
     }
 
     /**
-     * Whether half of the file is no longer live, or much of it has batches that each snapshot would
-     * have to drop again.
+     * Whether half of the file is no longer live, or much of it has batches that each snapshot
+     * would have to drop again.
      */
     boolean needsRewrite() {
         long withExtraBatches = extents.stream().filter(Extent::hasExtraBatches).count();
@@ -126,7 +126,9 @@ final class Run {
         replace(location.extent, rest);
     }
 
-    /** Removes the entries of these producer IDs, if the run has them. It reads each extent once. */
+    /**
+     * Removes the entries of these producer IDs, if the run has them. It reads each extent once.
+     */
     void remove(long[] sortedIds) {
         if (merge != null) {
             Arrays.stream(sortedIds).forEach(merge::noteRemoved);

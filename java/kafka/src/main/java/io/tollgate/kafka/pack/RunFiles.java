@@ -14,8 +14,8 @@ import java.util.function.Predicate;
  */
 final class RunFiles {
     /**
-     * The name that a scratch file has for a moment. It is in one of Kafka's {@code log.dirs}, where
-     * Kafka ignores plain files, and which it never renames or deletes.
+     * The name that a scratch file has for a moment. It is in one of Kafka's {@code log.dirs},
+     * where Kafka ignores plain files, and which it never renames or deletes.
      */
     private static final String SCRATCH = "tollgate.scratch";
 

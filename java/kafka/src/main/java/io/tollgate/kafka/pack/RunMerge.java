@@ -60,7 +60,9 @@ public final class RunMerge implements AutoCloseable {
         expiredMs = Math.max(expiredMs, upToMs);
     }
 
-    /** Writes the merged run into one of Kafka's {@code log.dirs}, and returns its size in bytes. */
+    /**
+     * Writes the merged run into one of Kafka's {@code log.dirs}, and returns its size in bytes.
+     */
     public long write(Path disk) throws IOException {
         try {
             result = files.write(sources, disk);
@@ -95,8 +97,8 @@ public final class RunMerge implements AutoCloseable {
     }
 
     /**
-     * Puts the result in the place of the inputs, unless the merge is outdated. The caller must hold
-     * the log's lock, because a snapshot may be reading the inputs.
+     * Puts the result in the place of the inputs, unless the merge is outdated. The caller must
+     * hold the log's lock, because a snapshot may be reading the inputs.
      */
     public void commit() {
         synchronized (store) {

@@ -15,8 +15,8 @@ import java.util.stream.LongStream;
  * PackedFile}).
  *
  * <p>Among transactional entries, and among non-transactional ones, the newer entry has the higher
- * {@linkplain PackedEntry#rank rank}. The ranks of the two kinds cannot be compared, so the times of
- * their last writes decide how many places each kind gets.
+ * {@linkplain PackedEntry#rank rank}. The ranks of the two kinds cannot be compared, so the times
+ * of their last writes decide how many places each kind gets.
  *
  * <p>The caller holds the log's lock for as long as it uses a selection.
  */
@@ -163,9 +163,9 @@ public final class Selection {
     }
 
     /**
-     * Writes the packed file, with all entries that were left out. For speed, it copies whole blocks
-     * of compressed entries, so the file may also contain chosen entries. That is harmless, because
-     * a load prefers those in Kafka's snapshot.
+     * Writes the packed file, with all entries that were left out. For speed, it copies whole
+     * blocks of compressed entries, so the file may also contain chosen entries. That is harmless,
+     * because a load prefers those in Kafka's snapshot.
      */
     void writeOthers(PackedFileWriter out) throws IOException {
         PackedEntries ofUnpacked = PackedEntries.EMPTY.with(

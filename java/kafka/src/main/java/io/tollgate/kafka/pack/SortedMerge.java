@@ -53,7 +53,9 @@ final class SortedMerge {
             chunks = source.iterator();
         }
 
-        /** Writes the entries up to this ID, and returns false if the source has no further ones. */
+        /**
+         * Writes the entries up to this ID, and returns false if the source has no further ones.
+         */
         boolean writeUpTo(long lastId, PackedFileWriter out) throws IOException {
             while (id <= lastId) {
                 if (entry != null) {

@@ -7,10 +7,11 @@
  *
  * <p>{@link ProducerMap} replaces Kafka's own map of entries. It keeps the packed ones in {@link
  * PackedEntries}, an immutable sorted list of blocks. Each change makes a new list, which shares
- * most blocks with the old one. So a change that fails has changed nothing, and a reader needs no lock. When the heap has no room for them, blocks move to the {@link EntryStore} on disk.
+ * most blocks with the old one. So a change that fails has changed nothing, and a reader needs no
+ * lock. When the heap has no room for them, blocks move to the {@link EntryStore} on disk.
  *
- * <p>For a restart, the agent keeps Kafka's producer snapshots small enough for a broker without the
- * agent. {@link PackedFolder} writes such a snapshot ({@link SplitSnapshot}), and a {@link
+ * <p>For a restart, the agent keeps Kafka's producer snapshots small enough for a broker without
+ * the agent. {@link PackedFolder} writes such a snapshot ({@link SplitSnapshot}), and a {@link
  * PackedFile} with the entries that it leaves out. {@link PackedFileCleaner} shrinks the older
  * packed files, and {@link Chains} reads them.
  *

@@ -14,9 +14,9 @@ import java.util.stream.Stream;
  * Decides which clients must wait when the heap is so full that new producer state is limited.
  *
  * <p>It keeps an <i>account</i> for each user and each IP address. Admitted state is <i>charged</i>
- * to both accounts. A charge expires after a <i>window</i> that depends on the {@link Kind} of state ({@link Plan#windowMs}). An account is
- * <i>light</i> if its charges are small compared with the memory that is still free, and otherwise
- * <i>heavy</i>.
+ * to both accounts. A charge expires after a <i>window</i> that depends on the {@link Kind} of
+ * state ({@link Plan#windowMs}). An account is <i>light</i> if its charges are small compared with
+ * the memory that is still free, and otherwise <i>heavy</i>.
  *
  * <p>The {@link Plan} says which kinds of state are limited. The memory that is left for them is
  * divided into four <i>pools</i> ({@link AdmissionPools}). A request tries them in this order:

@@ -25,9 +25,7 @@ public record Limits(long budget, long refusalThreshold, long ceiling) {
     /** The heap that one of Kafka's {@code VerificationStateEntry} objects takes, in bytes. */
     public static final int VERIFICATION_BYTES = ObjectSizes.HERE.verification();
 
-    /**
-     * The maximum refusal threshold, as a multiple of the budget.
-     */
+    /** The maximum refusal threshold, as a multiple of the budget. */
     private static final double MAX_REFUSAL_FACTOR = 2;
     /**
      * The maximum ceiling, as a multiple of the budget. The garbage collector

@@ -14,7 +14,8 @@ import java.util.Set;
  * The settings in force for the heap, and the limits that follow from them. Logs that are loading
  * and logs that are open can have different policies ({@link Phase}).
  *
- * <p>The <i>thresholds</i> ({@link Limits}) are the sizes at which the agent packs and refuses. They follow from the <i>share</i>: the fraction of the heap in {@code
+ * <p>The <i>thresholds</i> ({@link Limits}) are the sizes at which the agent packs and refuses.
+ * They follow from the <i>share</i>: the fraction of the heap in {@code
  * producer.id.quota.heap.share}.
  *
  * @param loadLimits the thresholds of {@link #limitsForLoads}, which a small share does not lower
@@ -62,7 +63,8 @@ public record Policy(
 
     /**
      * Returns the thresholds that apply to a restart: to writing producer snapshots, and to loading
-     * them. They use a share of at least 25 %, so that a start without the agent gets the entries that fit into the heap.
+     * them. They use a share of at least 25 %, so that a start without the agent gets the entries
+     * that fit into the heap.
      */
     public static Limits limitsForLoads(Settings settings, long heapBytes, long workingBytes) {
         double share = Math.max(settings.decimal(Setting.HEAP_SHARE), MIN_SHARE_FOR_LOADS);

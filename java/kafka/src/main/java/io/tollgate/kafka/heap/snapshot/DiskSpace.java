@@ -66,8 +66,8 @@ public final class DiskSpace {
     /**
      * Claims disk space for a file of a log's store.
      *
-     * @param keepsReserve whether the file must also leave space for a second copy
-     *     of the store, which the next snapshots and merges need
+     * @param keepsReserve whether the file must also leave space for a second copy of the store,
+     *     which the next snapshots and merges need
      */
     Closeable claimForStore(TrackedLog log, long bytes, boolean keepsReserve) throws IOException {
         Path directory = log.state().directory();

@@ -82,8 +82,8 @@ public final class Mover {
     }
 
     /**
-     * Moves entries of the caller's log, if the packed entries are far above their limit. The caller
-     * holds the log's lock, unless the log is still loading.
+     * Moves entries of the caller's log, if the packed entries are far above their limit. The
+     * caller holds the log's lock, unless the log is still loading.
      */
     public void assist(TrackedLog own) {
         SizeLimit limit = planner.latest(own.phase()).packedLimit();

@@ -33,7 +33,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * never has its packed file, and nothing is there to replay. So Kafka's file is loaded alone, which
  * at least has the open transactions.
  *
- * <p>Entries are added to the log in small <i>parts</i>, so that they can move to disk during the load. A full packed file is not copied: the log's store <i>adopts</i> it.
+ * <p>Entries are added to the log in small <i>parts</i>, so that they can move to disk during the
+ * load. A full packed file is not copied: the log's store <i>adopts</i> it.
  */
 public final class SnapshotLoads {
     /**

@@ -16,11 +16,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Writes and merges the files of the logs' {@link EntryStore}s, as far as the disks have space. Slow
- * work runs on the <i>file thread</i> ({@code tollgate-files}).
+ * Writes and merges the files of the logs' {@link EntryStore}s, as far as the disks have space.
+ * Slow work runs on the <i>file thread</i> ({@code tollgate-files}).
  *
- * <p>A disk is <i>blocked</i> from a failed write until one works again, or until none was tried for
- * a minute. Bounded: each log has at most one task in the file thread's queue.
+ * <p>A disk is <i>blocked</i> from a failed write until one works again, or until none was tried
+ * for a minute. Bounded: each log has at most one task in the file thread's queue.
  */
 public final class StoreFiles {
     /** The number of runs from which a writer merges them itself, because the file thread lags. */
@@ -31,7 +31,9 @@ public final class StoreFiles {
 
     private static final long BLOCKED_MS = 60_000;
 
-    /** A write into one of Kafka's {@code log.dirs}, which returns the bytes that it has written. */
+    /**
+     * A write into one of Kafka's {@code log.dirs}, which returns the bytes that it has written.
+     */
     private interface Write {
         long to(Path disk) throws IOException;
     }
@@ -71,6 +73,7 @@ public final class StoreFiles {
 
     /**
      * Moves packed entries from the heap into a log's store, and returns about how many.
+     *
      * @param isUrgent whether the log directory would otherwise fail. The entries may then take the
      *     space that is kept for a second copy of the store
      * @throws IOException if the disk is blocked. The entries then stay in the heap
@@ -111,8 +114,8 @@ public final class StoreFiles {
     }
 
     /**
-     * Lets the file thread count the expired entries in an open log's store, and merge its runs. Call
-     * it when the store has changed.
+     * Lets the file thread count the expired entries in an open log's store, and merge its runs.
+     * Call it when the store has changed.
      */
     public void tidyLater(TrackedLog log) {
         if (log.isOpen() && storeOf(log).runs() > 0 && waiting.add(log)) {

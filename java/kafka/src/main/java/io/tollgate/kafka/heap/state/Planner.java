@@ -12,8 +12,8 @@ import io.tollgate.kafka.jvm.Jvm;
 import java.util.function.UnaryOperator;
 
 /**
- * Keeps the current {@link Plan}, which says what to pack, move to disk and refuse. There is one plan for
- * logs that are loading, and one for open logs ({@link Phase}).
+ * Keeps the current {@link Plan}, which says what to pack, move to disk and refuse. There is one
+ * plan for logs that are loading, and one for open logs ({@link Phase}).
  *
  * <p>The background thread renews the plans in each pass. Between two passes, any thread renews
  * them when it finds that producer state has changed by more than {@link Plan#replanBytes}. That
@@ -68,7 +68,8 @@ public final class Planner {
     }
 
     /**
-     * Applies the settings of a broker on which the agent is switched off. Nothing is then packed or refused, except to fit the entries of an earlier run into the heap at startup.
+     * Applies the settings of a broker on which the agent is switched off. Nothing is then packed
+     * or refused, except to fit the entries of an earlier run into the heap at startup.
      */
     public synchronized void standBy(Settings next) {
         use(

@@ -114,8 +114,8 @@ final class WriteTimes {
     }
 
     /**
-     * Returns a time of the wall clock since which at least {@code idleMs} of idle time have passed,
-     * even if that clock has jumped. It is {@link Long#MIN_VALUE} if no sample is that old.
+     * Returns a time of the wall clock since which at least {@code idleMs} of idle time have
+     * passed, even if that clock has jumped. It is {@link Long#MIN_VALUE} if no sample is that old.
      */
     long wallMsBefore(long idleMs, long wallMs) {
         for (int i = samples.size() - 1; i >= 0; i--) {

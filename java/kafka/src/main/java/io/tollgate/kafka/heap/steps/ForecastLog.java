@@ -15,7 +15,8 @@ final class ForecastLog {
     private static final long HOUR_MS = 3_600_000;
     private static final List<Long> WARNING_TIMES_MS = List.of(72 * HOUR_MS, 24 * HOUR_MS, HOUR_MS);
     /**
-     * The time after which the three warnings start over, if no refusals were predicted meanwhile. In milliseconds.
+     * The time after which the three warnings start over, if no refusals were predicted meanwhile.
+     * In milliseconds.
      */
     private static final long QUIET_MS = 24 * HOUR_MS;
 

@@ -17,7 +17,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Predicts when the broker begins to refuse new producers. The forecast is only for JMX and the log, and decides nothing.
+ * Predicts when the broker begins to refuse new producers. The forecast is only for JMX and the
+ * log, and decides nothing.
  *
  * <p>In its first hours, a nightly job looks just like a flood. So while producer state is far from
  * its limit, only growth that comes day after day counts. Near the limit, any growth counts.
@@ -36,7 +37,6 @@ public final class Forecaster {
 
     private final Brokers brokers;
     private final TrackedLogs logs;
-
     private final StepReporter steps;
 
     // Only the background thread uses these three fields.
@@ -50,7 +50,6 @@ public final class Forecaster {
     public Forecaster(Brokers brokers, TrackedLogs logs, HeapDiagnostics diagnostics, StepReporter steps) {
         this.brokers = brokers;
         this.logs = logs;
-
         this.steps = steps;
         this.log = new ForecastLog(diagnostics);
     }
@@ -92,8 +91,8 @@ public final class Forecaster {
     }
 
     /**
-     * Adds the amounts that cannot leave the heap to their histories. If the background thread is late, each sample
-     * that it has missed gets the same amounts.
+     * Adds the amounts that cannot leave the heap to their histories. If the background thread is
+     * late, each sample that it has missed gets the same amounts.
      */
     private void sample(UsageSnapshot usage, long nowMs) {
         long due = 1 + (nowMs - nextSampleMs) / Trend.SAMPLE_MS;

@@ -168,7 +168,8 @@ public final class HeapDiagnostics {
      * Returns the advice for an operator whose heap fills with this kind of state.
      *
      * <p>When packing begins, the agent cannot yet tell a leak of entries from many healthy
-     * producers. So for entries, the advice assumes a leak only if some are on disk, or the gauge is high.
+     * producers. So for entries, the advice assumes a leak only if some are on disk, or the gauge
+     * is high.
      */
     String fix(Kind kind) {
         if (kind == Kind.PACKED && usage.snapshot().store() == StoreState.BLOCKED) {

@@ -7,9 +7,9 @@ import io.tollgate.kafka.heap.state.TrackedLog;
 import java.util.Collection;
 
 /**
- * Removes the verification entries whose transactional writes have long ended, if refusals are about
- * to begin. Until then they stay as in Kafka, where they keep a first batch that is retried late from
- * being overtaken.
+ * Removes the verification entries whose transactional writes have long ended, if refusals are
+ * about to begin. Until then they stay as in Kafka, where they keep a first batch that is retried
+ * late from being overtaken.
  */
 public final class IdleVerifications {
     private IdleVerifications() {}

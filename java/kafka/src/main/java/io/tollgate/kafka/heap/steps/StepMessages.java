@@ -74,7 +74,9 @@ public final class StepMessages {
         return user.user() != null && Portion.exact(user.bytes(), all).explainsEnough();
     }
 
-    /** Returns the sentences that say what protection remains if the native library does not load. */
+    /**
+     * Returns the sentences that say what protection remains if the native library does not load.
+     */
     public static String withoutEngine(Set<Capability> allowed, String details) {
         if (allowed.contains(Capability.PACK)) {
             return "Only packing goes on (" + details + "). Nobody is refused, so transactions can fill the heap";

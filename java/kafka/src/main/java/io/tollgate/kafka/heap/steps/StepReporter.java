@@ -87,7 +87,8 @@ public final class StepReporter {
         }
 
         /**
-         * Whether this step stays active under new settings. A change of the mode ends a step at once, unless the step is still taken.
+         * Whether this step stays active under new settings. A change of the mode ends a step at
+         * once, unless the step is still taken.
          */
         boolean outlasts(Policy policy) {
             if (heldBackBy != null) {

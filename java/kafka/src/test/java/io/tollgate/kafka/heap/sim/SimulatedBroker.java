@@ -191,7 +191,9 @@ public final class SimulatedBroker implements AutoCloseable {
         return logs.stream().mapToLong(FakeLog::stored).sum();
     }
 
-    /** Returns the number of entries that the logs have got and no longer have, expired ones too. */
+    /**
+     * Returns the number of entries that the logs have got and no longer have, expired ones too.
+     */
     public long missing() {
         return logs.stream().mapToLong(log -> log.added - log.entries()).sum();
     }
