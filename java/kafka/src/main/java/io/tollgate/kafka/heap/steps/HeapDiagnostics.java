@@ -204,7 +204,8 @@ public final class HeapDiagnostics {
 
     /** Sensors cause packing if they leave producer state less than its budget. */
     private Kind causeOfPacking(Amounts state) {
-        boolean hasManySensors = state.of(Kind.SENSORS) > planner.policy().limits().budget();
+        boolean hasManySensors =
+                state.of(Kind.SENSORS) > planner.policy().limits().budget();
         return hasManySensors ? Kind.SENSORS : largest(state);
     }
 
