@@ -26,6 +26,12 @@ public final class Selection {
     /** How far the candidates may exceed their limit before they are sorted: by a quarter. */
     private static final int EXCESS_DIVISOR = 4;
 
+    /**
+     * The places that transactional entries get however old they are: {@code all places / 32}.
+     * Without its entry, a zombie is not fenced, and an idle producer may get a fatal error.
+     */
+    private static final int MIN_PLACES_DIVISOR = 32;
+
     private final ImmutableEntries entries;
     private final List<Chunk> chunks;
     private final List<PackedEntry> chosen = new ArrayList<>();
@@ -44,7 +50,8 @@ public final class Selection {
         int capacity = (int) Math.max(0, Math.min(Integer.MAX_VALUE, maxEntries) - chosen.size());
         List<PackedEntry> transactional = newest(true, capacity);
         List<PackedEntry> others = newest(false, capacity);
-        int places = placesOfTransactional(transactional, others, capacity, writtenMs);
+        int minPlaces = Math.min(transactional.size(), capacity / MIN_PLACES_DIVISOR);
+        int places = Math.max(minPlaces, placesOfTransactional(transactional, others, capacity, writtenMs));
         chosen.addAll(transactional.subList(0, places));
         chosen.addAll(others.subList(0, Math.min(others.size(), capacity - places)));
 

@@ -99,6 +99,18 @@ class SelectionTest {
     }
 
     @Test
+    void a_flood_leaves_a_few_places_to_idle_transactional_producers() {
+        List<PackedEntry> entries = new ArrayList<>();
+        for (int id = 0; id < 10_000; id++) {
+            entries.add(id < 500 ? Entries.committed(id, id) : Entries.nonTransactional(id, id));
+        }
+        ImmutableEntries immutable = Entries.inHeap(List.of(), PackedEntries.EMPTY.with(entries));
+        Set<PackedEntry> expected = new HashSet<>(entries.subList(400, 500));
+        expected.addAll(entries.subList(6_900, 10_000));
+        assertEquals(expected, Set.copyOf(new Selection(immutable, 3_200, PackedEntry::rank).chosen()));
+    }
+
+    @Test
     void in_a_large_log_it_finds_the_newest_and_keeps_the_limit() {
         List<PackedEntry> entries = new ArrayList<>(Entries.nonTransactionalOnes(0, 140_000));
         // An old producer that has just written.
