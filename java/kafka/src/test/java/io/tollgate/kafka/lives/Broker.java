@@ -148,6 +148,11 @@ final class Broker {
         agent.change(settings);
     }
 
+    /** Whether an agent runs, and only its mode keeps it from refusing. */
+    boolean isSparing() {
+        return agent != null && harm.isSparing();
+    }
+
     void tick() throws Exception {
         if (agent != null) {
             end(List.of(), act(null, agent::tick));
@@ -323,7 +328,7 @@ final class Broker {
             harm.checkRefusal(ofGuard, partition.name, batch.producerId());
             return ofGuard + " by the guard";
         }
-        twins.saw("request that only mode pack spares", agent != null && harm.isSparing() ? 1 : 0);
+        twins.saw("request that only mode pack spares", isSparing() ? 1 : 0);
         partition.willWrite(List.of(batch));
         boolean isFetched = twins.excuses.useIf(partition.differsFor(batch.producerId()), Excuse.FETCHED_REQUEST);
         twins.saw("excused request", isFetched ? 1 : 0);

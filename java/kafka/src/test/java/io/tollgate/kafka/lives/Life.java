@@ -144,6 +144,7 @@ final class Life {
                 crashInLeak();
             } else if (broker.agent != null && isGuarded && settings.budgetEntries == 15) {
                 outgrowHeap();
+                blockStoreInModePack();
             }
             if (broker.agent != null && isGuarded && dice.chance(settings.staysWithinStockLimit ? 100 : 30)) {
                 stallHighWatermark();
@@ -190,6 +191,28 @@ final class Life {
         broker.tick();
         logs.retries(partition);
         logs.requests(partition, null);
+    }
+
+    /** Mode enforce would refuse these requests. Few lives in mode pack get there by chance. */
+    private void blockStoreInModePack() throws Exception {
+        Partition partition = logs.anyPartition();
+        broker.tell("blocked store in mode pack", partition.name);
+        broker.change(settings.inModePack());
+        faults.blockStore();
+        try {
+            // Each wave takes about a tenth of the budget.
+            for (int wave = 0; wave < 20 && !broker.isSparing(); wave++) {
+                broker.replicate(partition, partition.clients.flood(10 * settings.budgetEntries, 0), null);
+                broker.tick();
+            }
+            for (RawBatch batch : partition.clients.flood(40, 0)) {
+                logs.request(partition, batch);
+            }
+        } catch (FailedDirectory e) {
+            // Transactions had filled the heap before. The broker has checked that reason.
+            hasFailed = true;
+        }
+        faults.healDisk();
     }
 
     /** A replay brings back more than the heap holds. Few lives leak for that long by chance. */
@@ -343,6 +366,7 @@ final class Life {
         startWithAgent(settings.usual(), broker.partitions, null);
         broker.cleanFiles(null);
         for (Partition partition : broker.partitions) {
+            logs.retries(partition);
             if (partition.clients.areOdd || dice.chance(80)) {
                 for (long offset : Partition.snapshots(partition.stockFolder).descendingSet()) {
                     broker.tell("truncation", partition.name);

@@ -68,6 +68,12 @@ final class LifeSettings {
         return settings;
     }
 
+    Map<String, String> inModePack() {
+        Map<String, String> settings = usual();
+        settings.put(PREFIX + "mode", "pack");
+        return settings;
+    }
+
     /** Returns the usual config, but with a mode that does not pack. */
     Map<String, String> withoutPacking() {
         Map<String, String> settings = usual();

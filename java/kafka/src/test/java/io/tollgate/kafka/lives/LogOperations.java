@@ -62,7 +62,7 @@ final class LogOperations {
         replicate(partition, partition.clients.fetched(1 + random.nextInt(20)), crash);
     }
 
-    private void request(Partition partition, RawBatch batch) throws Exception {
+    void request(Partition partition, RawBatch batch) throws Exception {
         long stored = partition.guarded.storedEntries();
         String answer = broker.request(partition, batch, (short) dice.oneOf(1, 2));
         boolean isFromDisk = partition.guarded.storedEntries() < stored;
