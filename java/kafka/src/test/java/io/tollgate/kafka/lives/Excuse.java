@@ -18,21 +18,21 @@ enum Excuse {
      */
     MARKER_WITHOUT_EPOCH(1),
     /** A producer came back after an expiry or a rollback, so a twin knows fewer of its batches. */
-    SHORTER_HISTORY(3),
+    SHORTER_HISTORY(12),
 
     // Numbers that differ:
     /** ProducerIdCount includes expired entries on disk until the file thread has read them. */
     UNSWEPT_COUNT(16),
     /** The last stable offset is lower, because the high watermark is among merged transactions. */
-    MERGED_TRANSACTIONS(6),
+    MERGED_TRANSACTIONS(3),
 
     // Steps that change or are left out:
     /** The twins may answer this producer differently, so both fetch its batch. */
-    FETCHED_REQUEST(3),
+    FETCHED_REQUEST(12),
     /** The two cleaners would keep different batches. */
     NO_COMPACTION(1),
     /** A rollback has left only one twin without entries, so it alone would replay nothing. */
-    EMPTY_AFTER_ROLLBACK(1),
+    EMPTY_AFTER_ROLLBACK(3),
     /** Kafka cannot replay a non-transactional batch within its producer's open transaction. */
     NEITHER_STARTS(1),
     /** The cleaner fails on a torn segment before the log's start, which Kafka never recovers. */
@@ -40,7 +40,7 @@ enum Excuse {
 
     // Entries that a rollback loses:
     /** Kafka alone loads only its own part of a split snapshot. */
-    START_WITHOUT_AGENT(15),
+    START_WITHOUT_AGENT(19),
     /** The same after a safe stop, because Kafka falls back from a damaged snapshot to an older. */
     DAMAGE_AFTER_SAFE_STOP(1),
 
