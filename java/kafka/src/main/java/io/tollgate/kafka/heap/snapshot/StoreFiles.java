@@ -9,6 +9,8 @@ import io.tollgate.kafka.pack.RunMerge;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -45,7 +47,7 @@ public final class StoreFiles {
     /** The time of the latest failed write, for each blocked disk. */
     private final Map<String, Long> failedMs = new ConcurrentHashMap<>();
 
-    private final Set<TrackedLog> waiting = ConcurrentHashMap.newKeySet();
+    private final Set<TrackedLog> waiting = Collections.synchronizedSet(new HashSet<>());
     private final AtomicLong writtenBytes = new AtomicLong();
     private final Lasting trouble = new Lasting();
 
