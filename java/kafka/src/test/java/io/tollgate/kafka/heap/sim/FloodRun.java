@@ -75,6 +75,10 @@ final class FloodRun implements AutoCloseable {
             for (; !isOver(); flooded.step++) {
                 runStep();
             }
+            // A lookup makes the agent pack other entries, so on a blocked disk it can fail, too.
+            if (!flooded.hasFailed()) {
+                broker.logs.forEach(FloodChecks::checkEachEntry);
+            }
         } catch (UncheckedIOException | StoreException e) {
             assertTrue(flooded.hasFailed(), e.toString());
         }
@@ -84,7 +88,6 @@ final class FloodRun implements AutoCloseable {
         if (flooded.hasFailed()) {
             checks.checkTheFailure();
         } else {
-            broker.logs.forEach(FloodChecks::checkEachEntry);
             checks.checkCountersAndLogMessages();
             events.repairDisk();
             checks.checkThatAllEnds(flooders);
