@@ -61,6 +61,9 @@ AREA_bench = QUICK=1 $(call parts,lint lint-benches,test-demo,bench)
 # user's locale.
 .PHONY: $(shell LC_ALL=C sed -n 's/^\([a-z][a-z-]*\):.*/\1/p' Makefile)
 
+# No built-in rules: with RESUME, make would compile NAME.c over a script called NAME.
+.SUFFIXES:
+
 DESCRIBE := awk -F ':.*\#\# ' '/^\#\# / {print "\n" substr($$0, 4)} /^[a-z-]+:.*\#\# / {printf "  make %-17s %s\n", $$1, $$2}'
 
 help:
