@@ -10,8 +10,8 @@
 mod common;
 
 use common::threads::{in_rounds, measure};
-use common::turns::{compare, Results};
-use common::{fastbloom, median, quick, roomy, Gate, Round, LAYERS, RATE};
+use common::turns::{Results, compare};
+use common::{Gate, LAYERS, RATE, Round, fastbloom, median, quick, roomy};
 use std::hint::black_box;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use tollgate::Decision;

@@ -10,7 +10,7 @@
 
 mod common;
 
-use common::{fastbloom, median, publish, quick, roomy, shuffled, Gate, LAYERS, PERIOD, RATE};
+use common::{Gate, LAYERS, PERIOD, RATE, fastbloom, median, publish, quick, roomy, shuffled};
 use hdrhistogram::Histogram;
 use std::hint::black_box;
 use std::time::Instant;

@@ -3,8 +3,8 @@
 
 mod common;
 
-use common::turns::{compare, drawn_from, key_count, take_turns, Results};
-use common::{roomy, sleep_in_other_threads, Gate, Random, STRANGERS};
+use common::turns::{Results, compare, drawn_from, key_count, take_turns};
+use common::{Gate, Random, STRANGERS, roomy, sleep_in_other_threads};
 use foldhash::fast::RandomState as FastHash;
 use std::hint::black_box;
 use tollgate::{Decision, Engine, Principal, Quota, Touch};
@@ -126,7 +126,7 @@ fn login() -> Results {
     let mut ours = |oldest: &[u64]| {
         for &session in oldest {
             assert!(engine.forget(owner(session), session, 0));
-            assert!(engine.track(owner(session), session + SESSIONS, 0) == Decision::Admitted);
+            assert_eq!(engine.track(owner(session), session + SESSIONS, 0), Decision::Admitted);
         }
     };
     let mut theirs = |oldest: &[u64]| {

@@ -7,9 +7,9 @@
 
 mod common;
 
-use common::turns::{compare, key_count, take_turns, Results};
-use governor::clock::FakeRelativeClock;
+use common::turns::{Results, compare, key_count, take_turns};
 use governor::RateLimiter;
+use governor::clock::FakeRelativeClock;
 use std::hint::black_box;
 use std::num::NonZeroU32;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};

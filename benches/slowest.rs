@@ -6,7 +6,7 @@
 
 mod common;
 
-use common::{publish, quick, roomy, Gate};
+use common::{Gate, publish, quick, roomy};
 use std::time::Instant;
 use tollgate::Decision;
 

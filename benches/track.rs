@@ -5,9 +5,9 @@
 
 mod common;
 
-use common::turns::{compare, drawn_from, key_count, take_turns, Results, REQUEST};
-use common::{fastbloom, quick, resident_bytes, roomy, sleep_in_other_threads, xxh3, Gate};
-use common::{Random, LAYERS, PERIOD, RATE, STRANGERS};
+use common::turns::{REQUEST, Results, compare, drawn_from, key_count, take_turns};
+use common::{Gate, fastbloom, quick, resident_bytes, roomy, sleep_in_other_threads, xxh3};
+use common::{LAYERS, PERIOD, RATE, Random, STRANGERS};
 use foldhash::fast::RandomState as FastHash;
 use std::hint::black_box;
 use tollgate::{Config, Decision, Quota};
@@ -34,7 +34,7 @@ fn known_at(per_layer: u64) -> Results {
     };
     let mut pinned = |keys: &[u64]| {
         let mut alice = gate.engine.pin(&gate.alice, gate.now);
-        keys.iter().for_each(|&key| assert!(alice.track(black_box(key)) == Decision::Known));
+        keys.iter().for_each(|&key| assert_eq!(alice.track(black_box(key)), Decision::Known));
     };
     let mut results = take_turns(
         &format!("known_{per_layer}"),
@@ -216,7 +216,7 @@ fn key_limit() -> Results {
     };
     let mut papaya = |keys: &[u64]| {
         let pinned = exact.pin();
-        keys.iter().for_each(|key| assert!(pinned.get(key) == Some(&PERIOD)));
+        keys.iter().for_each(|key| assert_eq!(pinned.get(key), Some(&PERIOD)));
     };
     let mut results = take_turns("key_limit", &keys, &mut [("many", &mut many), ("papaya", &mut papaya)]);
     let active = (tenants * KEYS) as f64;

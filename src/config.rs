@@ -3,7 +3,7 @@
 //! An error names the setting, its value and the allowed range. The C and JNI interfaces pass the
 //! same text on.
 
-use crate::error::{within, ConfigError, Double};
+use crate::error::{ConfigError, Double, within};
 use crate::quota::{Limiter, LimiterConfig, Quota};
 use crate::ring::Window;
 use crate::time::ClockKind;

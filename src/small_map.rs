@@ -79,7 +79,7 @@ impl<V: Copy + Default, const OLDER: usize> SmallMap<V, OLDER> {
 
     #[inline]
     fn older_place_of(&self, key: u64) -> Option<usize> {
-        let end = (u64::BITS - self.older_used.leading_zeros()) as usize;
+        let end = self.older_used.bit_width() as usize;
         let sorted = &self.older()[..end];
         // Producer IDs and other serial numbers grow, so a new one needs no search.
         if key > sorted.last()?.key {

@@ -34,10 +34,10 @@ pub(crate) fn next_serial() -> u64 {
 
 #[cfg(not(tollgate_loom))]
 mod real {
-    use super::{step, Arc};
+    use super::{Arc, step};
     pub(crate) use portable_atomic::AtomicU128;
     use std::mem::ManuallyDrop;
-    pub(crate) use std::sync::atomic::{fence, AtomicBool, AtomicU32, AtomicU64, Ordering};
+    pub(crate) use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering, fence};
 
     pub(crate) type Guard<T> = arc_swap::Guard<Option<Arc<T>>>;
 

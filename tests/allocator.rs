@@ -1,7 +1,7 @@
 //! The engine counts the memory that it really holds. A program of its own, so that no other test's
 //! memory is counted.
 
-use stats_alloc::{StatsAlloc, INSTRUMENTED_SYSTEM};
+use stats_alloc::{INSTRUMENTED_SYSTEM, StatsAlloc};
 use std::alloc::System;
 use std::sync::{Barrier, Mutex};
 use tollgate::{Config, Decision, Engine, KeyLimiter, Limiter, Quota};

@@ -1,8 +1,8 @@
 //! Times work on one thread and on two. contention.rs says why it is done in short rounds.
 
-use super::{shuffled, Round};
-use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use super::{Round, shuffled};
 use std::sync::Barrier;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::Instant;
 
 /// When a thread began its work, and when it was done.

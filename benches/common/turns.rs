@@ -10,7 +10,7 @@
 //! A process runs only one comparison. In a shared one, papaya would put its entries into the gaps
 //! that earlier comparisons have freed. They would lie far apart, and look-ups would be slow.
 
-use super::{publish, quick, Random};
+use super::{Random, publish, quick};
 use std::collections::BTreeMap;
 use std::hint::black_box;
 use std::path::Path;

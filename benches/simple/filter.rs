@@ -3,9 +3,9 @@
 //! The filters' answers are counted, so a stream with another share of repeats than it claims
 //! panics.
 
-use crate::clock::{next_period, since, WINDOW};
-use crate::common::turns::{Results, REQUEST};
-use crate::common::{quick, xxh3, Random, RATE, STRANGERS};
+use crate::clock::{WINDOW, next_period, since};
+use crate::common::turns::{REQUEST, Results};
+use crate::common::{RATE, Random, STRANGERS, quick, xxh3};
 use crate::rings::{FastbloomRing, ProbabilisticRing, SbbfRing};
 use crate::streams::{Mix, Zipf};
 use crate::timer::Timer;
@@ -175,11 +175,7 @@ fn keys_of<K: Key>(numbers: impl IntoIterator<Item = u64>) -> Vec<K> {
 }
 
 fn short_turns() -> usize {
-    if quick() {
-        1
-    } else {
-        16
-    }
+    if quick() { 1 } else { 16 }
 }
 
 /// Tollgate and the rings, which all get the same keys.

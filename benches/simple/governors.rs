@@ -1,10 +1,10 @@
 //! The peers of the limiter: governor for the quotas, and a map for the active keys. Both store a
 //! hash of tenant and key, so a look-up allocates nothing. Both may charge two threads for one key.
 
-use crate::clock::{since, WINDOW};
+use crate::clock::{WINDOW, since};
 use dashmap::DashMap;
 use foldhash::fast::RandomState as FastHash;
-use governor::{clock::DefaultClock, state::keyed::DashMapStateStore, RateLimiter};
+use governor::{RateLimiter, clock::DefaultClock, state::keyed::DashMapStateStore};
 use std::hash::BuildHasher;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Instant;

@@ -3,7 +3,7 @@
 //! It has an exact key limit, a quota, expiry and a time to retry. But each call takes a lock, idle
 //! tenants stay, and its memory has no bound.
 
-use crate::clock::{since, WINDOW};
+use crate::clock::{WINDOW, since};
 use dashmap::DashMap;
 use foldhash::fast::RandomState as FastHash;
 use std::collections::HashMap;

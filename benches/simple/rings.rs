@@ -3,7 +3,7 @@
 //! The caller hashes a key once. It reads the clock with `rotate`, which returns the index of the
 //! newest layer, so many keys can share one reading. Unlike Tollgate, a ring cannot grow.
 
-use crate::clock::{since, PERIOD_SECONDS};
+use crate::clock::{PERIOD_SECONDS, since};
 use crate::common::RATE;
 use fastbloom::{AtomicBloomFilter, BloomFilter};
 use probabilistic_rs::ebloom::{

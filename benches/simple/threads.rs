@@ -1,10 +1,10 @@
 //! Measures both types on one thread and on two. A result is the time of one call in one thread, in
 //! the best round.
 
-use crate::clock::{next_period, since, WINDOW};
+use crate::clock::{WINDOW, next_period, since};
 use crate::common::threads::in_rounds;
 use crate::common::turns::Results;
-use crate::common::{quick, xxh3, Round, RATE, STRANGERS};
+use crate::common::{RATE, Round, STRANGERS, quick, xxh3};
 use crate::governors::WithMoka;
 use crate::rings::FastbloomRing;
 use std::hint::black_box;

@@ -1,6 +1,6 @@
 //! Times turns of any length, for calls whose cost changes while a layer or a tenant fills.
 
-use crate::common::turns::{Results, REQUEST};
+use crate::common::turns::{REQUEST, Results};
 use std::collections::BTreeMap;
 use std::hint::black_box;
 use std::time::Instant;

@@ -7,8 +7,8 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-use encoding_rs::mem::decode_latin1;
 use encoding_rs::Encoding;
+use encoding_rs::mem::decode_latin1;
 
 const MOST_BYTES: u64 = 1 << 20;
 const SPACES: [char; 3] = [' ', '\t', '\x0c'];

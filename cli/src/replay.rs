@@ -11,9 +11,9 @@ use crate::id_list::Dropped;
 use crate::options::{milliseconds, rate};
 use crate::report::{Report, Table};
 use crate::simulation::{Outcome, Point, Setting, Simulation};
-use crate::text::{bytes, count, duration, number, share, thousands, time, EARLIEST_PLAUSIBLE_MS};
+use crate::text::{EARLIEST_PLAUSIBLE_MS, bytes, count, duration, number, share, thousands, time};
 use crate::trace::{TraceError, TraceReader};
-use crate::{output, Success};
+use crate::{Success, output};
 
 /// Events between two updates of the progress bar.
 const PROGRESS_STEP: u64 = 4_096;
@@ -71,11 +71,7 @@ pub struct Arguments {
 }
 
 fn rate_or_none(text: &str) -> Result<Option<f64>, String> {
-    if text == "none" {
-        Ok(None)
-    } else {
-        rate(text).map(Some)
-    }
+    if text == "none" { Ok(None) } else { rate(text).map(Some) }
 }
 
 /// The fields of the JSON output.

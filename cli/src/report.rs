@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 
-use comfy_table::{presets, CellAlignment, TableStyle};
+use comfy_table::{CellAlignment, TableStyle, presets};
 use textwrap::WordSplitter::NoHyphenation;
 
 use crate::chart::Chart;

@@ -24,8 +24,8 @@ use atomic_write_file::AtomicWriteFile;
 use serde_json::json;
 
 use crate::output;
-use crate::table::value::{self, quoted};
 pub use crate::table::TableError as TraceError;
+use crate::table::value::{self, quoted};
 use crate::table::{Names, Shape, TableReader};
 
 const SHAPE: Shape = Shape {

@@ -1,9 +1,9 @@
 //! Reads random bytes as the agent's file of packed producers: as they are, as the blocks of a file
 //! with the right checksums, and as one block. It tries both versions.
 
+use tollgate_cli::kafka_log::FindingKind;
 use tollgate_cli::kafka_log::packed::parse;
 use tollgate_cli::kafka_log::producer_snapshot::ProducerEntry;
-use tollgate_cli::kafka_log::FindingKind;
 
 const OFFSET: u64 = 7;
 /// Version 2 drops the entries from its offset on.
@@ -67,7 +67,9 @@ pub fn packed_file(data: &[u8]) {
     if let Some(entries) = parse_blocks(&block) {
         // Version 2 takes each block of version 1, but no ID twice.
         let count = entries.len() as u64;
-        assert!(parse_version_2(count, &block).is_some_and(|kept| kept.iter().all(|it| entries.contains(it))));
+        assert!(
+            parse_version_2(count, &block).is_some_and(|kept| kept.iter().all(|it| entries.contains(it)))
+        );
         assert_eq!(parse_version_2(2 * count, &block.repeat(2)), None);
         assert!((1..=128).contains(&entries.len()));
         assert!(entries.is_sorted_by(|a, b| a.producer_id < b.producer_id));

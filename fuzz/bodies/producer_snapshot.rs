@@ -6,8 +6,8 @@ const HEAD_BYTES: usize = 10;
 const ENTRY_BYTES: usize = 46;
 
 /// Leaves out the agent's marker.
-fn with_producer_id(entries: &[u8]) -> impl Iterator<Item = &[u8]> {
-    entries.chunks_exact(ENTRY_BYTES).filter(|entry| entry[..8] != [0xff; 8])
+fn with_producer_id(entries: &[u8]) -> impl Iterator<Item = &[u8; ENTRY_BYTES]> {
+    entries.as_chunks().0.iter().filter(|entry| entry[..8] != [0xff; 8])
 }
 
 /// Nothing may panic. There must be one entry for each 46 bytes with a producer ID, or none.

@@ -4,7 +4,7 @@
 use super::input::Input;
 use std::cell::Cell;
 use std::{io, path::Path};
-use tollgate_cli::kafka_log::{Finding, FindingKind, Item, Segment, Source, HEADER_BYTES};
+use tollgate_cli::kafka_log::{Finding, FindingKind, HEADER_BYTES, Item, Segment, Source};
 
 /// Reads everything, with and without records. Reading must end, and each batch must begin after
 /// the one before it and lie within the file.

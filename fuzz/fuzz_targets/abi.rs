@@ -1,10 +1,10 @@
 #![no_main]
 #![allow(dead_code, reason = "each target uses a part of the input")]
 
-#[path = "../bodies/input.rs"]
-mod input;
 #[path = "../bodies/abi.rs"]
 mod abi;
+#[path = "../bodies/input.rs"]
+mod input;
 #[path = "../bodies/simple_abi.rs"]
 mod simple_abi;
 

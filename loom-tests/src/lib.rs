@@ -33,8 +33,8 @@ pub fn filter_claim_of(key: u64) -> usize {
 /// number of interleavings. `LOOM_MAX_PREEMPTIONS` overrides `preemptions`.
 #[cfg(not(tollgate_shuttle))]
 pub fn explore(preemptions: usize, model: impl Fn() + Sync + Send + 'static) {
-    use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
     use std::sync::Arc;
+    use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
     let mut builder = loom::model::Builder::new();
     if builder.preemption_bound.is_none() {
         builder.preemption_bound = Some(preemptions);

@@ -5,7 +5,7 @@
 use loom::sync::Arc;
 use tollgate::Decision::{self, Admitted, Known};
 use tollgate::{Engine, Limiter, Principal, Stats, Touch};
-use tollgate_loom_tests::{config, explore, quota, race, PERIOD, WINDOW};
+use tollgate_loom_tests::{PERIOD, WINDOW, config, explore, quota, race};
 
 /// An engine and its only principal.
 struct Model(Engine, Principal);

@@ -5,7 +5,7 @@ use loom::sync::Arc;
 use loom::thread;
 use tollgate::Decision::{self, Admitted, Known};
 use tollgate::{ConfigBuilder, Engine, Stats};
-use tollgate_loom_tests::{config, explore, quota, WINDOW};
+use tollgate_loom_tests::{WINDOW, config, explore, quota};
 
 fn engine(builder: ConfigBuilder) -> Arc<Engine> {
     Arc::new(Engine::new(builder.build().unwrap()))

@@ -7,7 +7,7 @@ use super::principal::{Operation, PrincipalValue, State};
 use super::{Engine, Principal};
 use crate::decision::{Decision, Refusal, Touch};
 use crate::quota::SourceCount;
-use crate::ring::{key_of, HashedKey};
+use crate::ring::{HashedKey, key_of};
 
 impl Engine {
     /// Hashes bytes, such as a session ID, a device's name or an address, into a key or a source.

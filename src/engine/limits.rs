@@ -12,7 +12,7 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms).
 
-use super::principal::{PrincipalId, PrincipalValue, NO_KEY_LIMIT};
+use super::principal::{NO_KEY_LIMIT, PrincipalId, PrincipalValue};
 use super::{Engine, Name, Principal};
 use crate::ring::Window;
 use crate::sync::Ordering::{AcqRel, Acquire, Relaxed};
@@ -72,7 +72,7 @@ impl Limits {
 
     /// Counts one more principal with own limits. Returns `false` if there are `max` already.
     pub(super) fn count_own(&self, max: u32) -> bool {
-        self.own_count.fetch_update(Relaxed, Relaxed, |count| (count < max).then_some(count + 1)).is_ok()
+        self.own_count.try_update(Relaxed, Relaxed, |count| (count < max).then_some(count + 1)).is_ok()
     }
 
     pub(super) fn uncount_own(&self) {

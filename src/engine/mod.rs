@@ -50,18 +50,18 @@
 //!   loaded is a *reader*. Threads read and change a principal through a [`View`]
 //!   (principal/view.rs).
 
-use crate::config::{Config, BYTES_PER_ENGINE};
-use crate::error::{within, ConfigError};
+use crate::config::{BYTES_PER_ENGINE, Config};
+use crate::error::{ConfigError, within};
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::ring::Window;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
 use crate::time::{EngineTime, MAX_REAL_MS};
 use crossbeam_utils::CachePadded;
-use keys::{table::Table, SharedGrowth};
+use keys::{SharedGrowth, table::Table};
 use limits::Limits;
 use maintenance::{Shortage, Sweeper};
 use name::Label;
-use principal::{Loaded, PrincipalValue, State, View, NO_KEY_LIMIT};
+use principal::{Loaded, NO_KEY_LIMIT, PrincipalValue, State, View};
 use registry::{Registry, Rows, Slot};
 use totals::CumulativeCounts;
 
@@ -260,11 +260,7 @@ impl Engine {
     fn rows_for(&self, own: OwnLimits) -> Rows {
         let with_own = self.limits.own_count();
         let has_room = with_own > 0 && self.principal_count() < self.config.max_principals() + with_own;
-        if own.any() || has_room {
-            Rows::MainOrSpare
-        } else {
-            Rows::Main
-        }
+        if own.any() || has_room { Rows::MainOrSpare } else { Rows::Main }
     }
 
     /// Returns the value that a name without a place would get. It has no keys, and no memory.
@@ -316,7 +312,11 @@ impl Engine {
 
     /// Returns a consistent copy of the principal, or `None` if the handle is stale. Lock-free.
     fn copy_of(&self, id: PrincipalId) -> Option<PrincipalValue> {
-        self.retry(id, 0, |view| Some(view.copy()).filter(|_| view.is_consistent()))
+        self.retry(id, 0, |view| {
+            // The check covers only what was read before it.
+            let copy = view.copy();
+            view.is_consistent().then_some(copy)
+        })
     }
 
     /// Returns what `read` finds in a principal at the host's time `now_ms`. If the principal has
@@ -330,7 +330,9 @@ impl Engine {
         let mut tries = 0;
         let mut read_view = |view: &View<'_>| {
             tries += 1;
-            Some(read(view)).filter(|_| view.is_consistent() || tries >= MAX_TRIES)
+            // The check covers only what was read before it.
+            let value = read(view);
+            (view.is_consistent() || tries >= MAX_TRIES).then_some(value)
         };
         self.with_handle(principal, |id| self.retry(id, at_ms, &mut read_view)).unwrap_or_else(|| {
             let window = self.window(at_ms);

@@ -6,7 +6,7 @@
 //! Terms are defined in [`engine`](crate::engine#terms).
 
 use crate::memory::{Budget, Reservation};
-use crate::sync::{Arc, ARC_BYTES};
+use crate::sync::{ARC_BYTES, Arc};
 
 /// A principal's name, and the label that it gets.
 #[derive(Clone, Copy)]

@@ -4,7 +4,7 @@
 
 use super::keys::table;
 use super::principal::PrincipalValue;
-use crate::config::{Config, BYTES_PER_ENGINE, MIN_MEMORY_BYTES};
+use crate::config::{BYTES_PER_ENGINE, Config, MIN_MEMORY_BYTES};
 
 /// The length of the longest name that [`Config::memory_for_keys`] allows for, in bytes.
 const MAX_NAME_BYTES: u64 = 64;

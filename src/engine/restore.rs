@@ -19,16 +19,16 @@
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`table`](crate::engine::keys::table#terms).
 
-use super::keys::{table::SLICES_PER_PERIOD, SavedKeys};
+use super::keys::{SavedKeys, table::SLICES_PER_PERIOD};
 use super::principal::PrincipalValue;
 use super::registry::{Rows, SlotRef};
 use super::{Engine, Label, OwnLimits};
-use crate::config::{Config, BYTES_PER_ENGINE, MAX_MEMORY_BYTES};
-use crate::memory::can_allocate;
+use crate::config::{BYTES_PER_ENGINE, Config, MAX_MEMORY_BYTES};
 use crate::memory::NameMemory;
+use crate::memory::can_allocate;
 use crate::quota::state::QuotaState;
 use crate::ring::Window;
-use crate::snapshot::{out_of_memory, Head, Reader, Restored, SnapshotError, Writer, VERSION};
+use crate::snapshot::{Head, Reader, Restored, SnapshotError, VERSION, Writer, out_of_memory};
 use crate::sync::Ordering::Relaxed;
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};

@@ -5,7 +5,7 @@
 //! Terms are defined in [`engine`](crate::engine#terms).
 
 use crate::config::Config;
-use crate::ring::shape::{rate_of_load, Sizing};
+use crate::ring::shape::{Sizing, rate_of_load};
 
 /// The calculated size of one principal's filter. [`Config::size_of_filter`] returns it.
 ///

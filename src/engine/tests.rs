@@ -6,9 +6,9 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms).
 
-use crate::sync::{AtomicU64, Ordering::Relaxed, BUILT_PAGES, STEP, SWAPS};
+use crate::sync::{AtomicU64, BUILT_PAGES, Ordering::Relaxed, STEP, SWAPS};
 use crate::{Config, Decision, Engine, Key, KeyLimiter, LayeredBloomFilter, Quota};
-use std::sync::{mpsc, Arc};
+use std::sync::{Arc, mpsc};
 use std::{thread, time::Duration};
 
 const HOUR: u64 = 3_600_000;
@@ -50,7 +50,7 @@ fn call(engine: &Engine, name: &str) -> [u8; 3] {
         "track" => return track_all(engine, 0),
         "without a source" => {
             return ["alice", "bob", "carol"]
-                .map(|name| (engine.track(&engine.intern(name, 0), 1000, 0) == Decision::Admitted).into())
+                .map(|name| (engine.track(&engine.intern(name, 0), 1000, 0) == Decision::Admitted).into());
         }
         "renewal" => {
             let alice = &engine.intern("alice", 0);

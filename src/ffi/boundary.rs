@@ -5,7 +5,7 @@
 use std::ffi::CStr;
 use std::mem::{self, MaybeUninit};
 use std::os::raw::c_char;
-use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{ptr, slice, str};
 
 /// Runs `call` and returns its value, or `on_panic` if it panics.

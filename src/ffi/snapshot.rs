@@ -4,8 +4,8 @@ use super::boundary::{borrow, borrow_slice, borrow_str, catch_panic, drop_raw, i
 use super::config::tollgate_config;
 use super::engine::tollgate_engine;
 use super::status::{attempt, tollgate_status};
-use crate::snapshot::{read_snapshot_file, write_file, Restored};
 use crate::Engine;
+use crate::snapshot::{Restored, read_snapshot_file, write_file};
 use std::fmt::Display;
 use std::io::ErrorKind;
 use std::os::raw::c_char;

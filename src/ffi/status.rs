@@ -1,6 +1,6 @@
 //! Status codes and their texts, and the versions of the library.
 
-use super::boundary::{borrow, catch_panic, into_raw, write_c_str, write_output, InputError};
+use super::boundary::{InputError, borrow, catch_panic, into_raw, write_c_str, write_output};
 use crate::{ConfigError, Engine};
 use std::fmt::Display;
 use std::os::raw::c_char;
@@ -44,11 +44,7 @@ impl From<InputError> for tollgate_status {
 
 impl tollgate_status {
     pub(super) fn from_written(written: bool) -> Self {
-        if written {
-            Self::Ok
-        } else {
-            Self::NullPointer
-        }
+        if written { Self::Ok } else { Self::NullPointer }
     }
 
     /// Makes an object and gives it to the caller, or says why there is none.

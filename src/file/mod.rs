@@ -223,7 +223,7 @@ impl Target {
     /// not even try, because a sandbox may kill them for that call.
     #[cfg(unix)]
     fn hand_over(&self, file: &File, path: &Path) -> io::Result<()> {
-        use std::os::unix::fs::{fchown, MetadataExt};
+        use std::os::unix::fs::{MetadataExt, fchown};
         const ROOT: u32 = 0;
         disk("stat")?;
         let old = fs::metadata(self.path()).or_else(|_| fs::metadata(&self.folder))?;
@@ -308,7 +308,7 @@ fn is_locked(path: &Path) -> bool {
 #[cfg(unix)]
 fn try_lock(file: &File) -> io::Result<()> {
     disk("lock")?;
-    Ok(rustix::fs::flock(file, rustix::fs::FlockOperation::NonBlockingLockExclusive)?)
+    Ok(file.try_lock()?)
 }
 
 /// Windows needs no lock, because it refuses to remove a temporary file that is open.

@@ -6,7 +6,7 @@ use rustix::io::Errno;
 use std::cell::{Cell, RefCell};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write};
-use std::os::unix::fs::{chown, symlink, MetadataExt, PermissionsExt};
+use std::os::unix::fs::{MetadataExt, PermissionsExt, chown, symlink};
 use std::panic::{catch_unwind, resume_unwind};
 use std::path::{Path, PathBuf};
 use std::sync::mpsc;
@@ -107,11 +107,7 @@ fn a_save_leaves_a_whole_file_whichever_call_fails() {
     for (first, last) in (0..calls).flat_map(|first| [(first, first), (first, u32::MAX)]) {
         let folder = Folder::new("fails");
         let fail = move |call| {
-            if (first..=last).contains(&call) {
-                Err(ErrorKind::StorageFull.into())
-            } else {
-                Ok(())
-            }
+            if (first..=last).contains(&call) { Err(ErrorKind::StorageFull.into()) } else { Ok(()) }
         };
         match with_hook(fail, || folder.save(1)).0 {
             Ok(()) => assert_eq!(folder.saved(), 1, "call {first}"),
@@ -352,7 +348,9 @@ fn a_read_fails_whole_whichever_call_fails() {
     };
     let (bytes, calls) = read(u32::MAX);
     assert!(bytes.unwrap() == snapshot(0));
-    assert!((0..calls).all(|failing| read(failing).0.is_err_and(|error| error.kind() == ErrorKind::TimedOut)));
+    assert!(
+        (0..calls).all(|failing| read(failing).0.is_err_and(|error| error.kind() == ErrorKind::TimedOut))
+    );
 }
 
 /// No memory holds these sparse files, so a restore that read them would report that.
@@ -372,12 +370,12 @@ fn a_wrong_file_is_refused_by_its_first_bytes() {
     for error in [of_filter(&beginning_with(b"SQLite format 3")), of_limiter(&beginning_with(b""))] {
         assert_eq!(error.downcast::<SnapshotError>().unwrap(), SnapshotError::NotASnapshot);
     }
-    assert!(of_filter(&beginning_with(b"TOLLGATE"))
-        .to_string()
-        .starts_with("this is a snapshot of a KeyLimiter"));
-    assert!(of_limiter(&beginning_with(b"TGFILTER"))
-        .to_string()
-        .starts_with("this is a snapshot of a Layered"));
+    assert!(
+        of_filter(&beginning_with(b"TOLLGATE")).to_string().starts_with("this is a snapshot of a KeyLimiter")
+    );
+    assert!(
+        of_limiter(&beginning_with(b"TGFILTER")).to_string().starts_with("this is a snapshot of a Layered")
+    );
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Saves beside other savers, and beside programs that hold the file open.
 
-use super::{read_if_it_begins_with, save, Target, FIRST_SUFFIX};
+use super::{FIRST_SUFFIX, Target, read_if_it_begins_with, save};
 use std::fs::{self, File};
 use std::os::windows::fs::OpenOptionsExt;
 use std::path::PathBuf;

@@ -6,14 +6,14 @@
 //! the memory limit.
 
 use super::growth::FilterGrowth;
-use super::{saved, LayeredBloomFilter, Settings, MAX_BYTES_BESIDE_LAYERS};
-use crate::config::{check_false_positive_rate, secret_seed, MAX_MEMORY_BYTES, MIN_MEMORY_BYTES};
+use super::{LayeredBloomFilter, MAX_BYTES_BESIDE_LAYERS, Settings, saved};
+use crate::config::{MAX_MEMORY_BYTES, MIN_MEMORY_BYTES, check_false_positive_rate, secret_seed};
 use crate::error::within;
 use crate::ring::Window;
 use crate::settings::{checked_ms, invalid_input};
 use crate::sync::Arc;
 use crate::time::source::Clock;
-use crate::{file, memory, ConfigError};
+use crate::{ConfigError, file, memory};
 use std::io;
 use std::path::Path;
 use std::time::Duration;

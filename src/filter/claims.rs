@@ -31,9 +31,9 @@
 //! ring gets fresh claims, which share the capacity that is left. A layer takes a few such rounds
 //! to fill.
 
-use crate::ring::{vector, KeyHash, Layer, Place, Ring, Window};
+use crate::ring::{KeyHash, Layer, Place, Ring, Window, vector};
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use crate::sync::{step, AtomicU128, AtomicU32};
+use crate::sync::{AtomicU32, AtomicU128, step};
 
 /// The maximum number of claims of a filter. It is large enough that 64 processors seldom contend
 /// for one claim, and small enough that all claims fit into a processor's cache.

@@ -16,10 +16,10 @@
 //! that layer is not cut at all and evicts others, or the losses would never end.
 
 use crate::ring::growth::{
-    first_shape, flood_bytes, with_margin, Demand, FullPeriod, LARGEST_LAYER_DIVISOR, MAX_GROWTH_FACTOR,
+    Demand, FullPeriod, LARGEST_LAYER_DIVISOR, MAX_GROWTH_FACTOR, first_shape, flood_bytes, with_margin,
 };
-use crate::ring::shape::{Shape, Sizing, BLOCK_BYTES};
-use crate::ring::{Layer, Ring, Window, BYTES_BESIDE_BLOCKS};
+use crate::ring::shape::{BLOCK_BYTES, Shape, Sizing};
+use crate::ring::{BYTES_BESIDE_BLOCKS, Layer, Ring, Window};
 
 /// The divisor for the safety margin of a period's first layer. If the recent periods had more keys
 /// than the filter was built for, the layer is sized for their key count plus 1/16.

@@ -9,7 +9,7 @@
 
 use super::{LayeredBloomFilter, State};
 use crate::key::ToKey;
-use crate::ring::{HashedKey, KeyHash, GROUP};
+use crate::ring::{GROUP, HashedKey, KeyHash};
 use crate::sync::Guard;
 
 /// The maximum number of keys in a chunk. All keys of a chunk share one reading of the clock. The

@@ -16,9 +16,9 @@
 use super::exact_keys::ExactKeys;
 use super::growth::Losses;
 use super::{LayeredBloomFilter, Settings, State};
-use crate::ring::{Layer, Ring, SavedLayer};
-use crate::snapshot::{self, out_of_memory, Head, Reader, Writer};
 use crate::SnapshotError;
+use crate::ring::{Layer, Ring, SavedLayer};
+use crate::snapshot::{self, Head, Reader, Writer, out_of_memory};
 use std::error::Error;
 use std::io;
 use xxhash_rust::xxh3::xxh3_64;
@@ -57,11 +57,7 @@ pub(super) fn write(filter: &LayeredBloomFilter, now_ms: u64) -> io::Result<Vec<
     writer.list(ring.counts(), |writer, (layer, counts)| {
         let is_newest = layer.is(&ring[0]);
         layer.write(writer, counts.moved, || {
-            if is_newest {
-                recorded_by_now(filter, layer)
-            } else {
-                counts.recorded
-            }
+            if is_newest { recorded_by_now(filter, layer) } else { counts.recorded }
         });
     });
     writer.numbers(NO_TABLE);

@@ -10,17 +10,17 @@
 //! setting is rejected, and the error shows the number that Java passed. A result that is too large
 //! for its Java type saturates.
 
+use crate::ConfigError;
 use crate::ffi::boundary::{self as ffi, catch_panic};
 use crate::rate::Charge;
-use crate::ConfigError;
 use jni::errors::{Error, ErrorPolicy};
 use jni::strings::JNIString;
 use jni::sys::jlong;
-use jni::{jni_str, Env, EnvUnowned};
+use jni::{Env, EnvUnowned, jni_str};
 use std::any::Any;
 use std::ffi::c_void;
 use std::fmt;
-use std::panic::{catch_unwind, resume_unwind, AssertUnwindSafe};
+use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 /// The type of a JNI environment or class parameter that a native method does not use.
 pub(super) type Unused = *mut c_void;

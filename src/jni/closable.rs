@@ -4,9 +4,9 @@
 //! from there, and `close` empties the cell. So the object's memory goes with the last call that is
 //! under way, and that call ends as usual.
 
-use super::boundary::{call_no_throw, into_handle, try_borrow_handle, JavaException};
-use crate::sync::{Guard, Swap};
+use super::boundary::{JavaException, call_no_throw, into_handle, try_borrow_handle};
 use crate::Engine;
+use crate::sync::{Guard, Swap};
 use jni::sys::jlong;
 use std::ops::Deref;
 

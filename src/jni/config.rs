@@ -3,14 +3,14 @@
 //! `TollgateConfig.java` creates a native config for one call, and frees it after that call.
 
 use super::boundary::{
-    call_with_env, drop_handle, into_handle, to_amount, to_jlong, try_borrow_handle, with_original_value,
-    JavaException, Unused,
+    JavaException, Unused, call_with_env, drop_handle, into_handle, to_amount, to_jlong, try_borrow_handle,
+    with_original_value,
 };
 use super::quota::key_limit;
 use crate::{Config, Limiter, Quota};
+use jni::EnvUnowned;
 use jni::objects::{JClass, JLongArray};
 use jni::sys::{jdouble, jint, jlong};
-use jni::EnvUnowned;
 
 /// The bits of `TollgateConfig` that say which settings were given.
 mod given {

@@ -1,12 +1,12 @@
 //! The native methods of `io.tollgate.DispatchEstimator`.
 
 use super::boundary::{
-    call_no_throw, call_with_env, drop_handle, into_handle, to_amount, try_borrow_handle, Unused,
+    Unused, call_no_throw, call_with_env, drop_handle, into_handle, to_amount, try_borrow_handle,
 };
 use crate::rate::DispatchEstimator;
+use jni::EnvUnowned;
 use jni::objects::{JClass, JString};
 use jni::sys::{jboolean, jdouble, jint, jlong};
-use jni::EnvUnowned;
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_DispatchEstimator_make<'frame>(

@@ -1,16 +1,16 @@
 //! The native methods of `io.tollgate.NativeEngine` for the engine, its principals and single keys.
 
 use super::boundary::{
-    call_lazy_env, call_no_throw, call_with_env, drop_handle, to_amount, to_jlong, to_time_ms,
-    try_borrow_handle, Unused, FAULT,
+    FAULT, Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, to_amount, to_jlong, to_time_ms,
+    try_borrow_handle,
 };
-use super::closable::{engine_into_handle, if_open, open, Closable};
+use super::closable::{Closable, engine_into_handle, if_open, open};
 use super::principal::ask;
 use crate::ffi::packed::KIND_FAULT;
 use crate::{Config, Engine};
+use jni::EnvUnowned;
 use jni::objects::{JByteArray, JClass, JObject, JObjectArray, JString};
 use jni::sys::{jboolean, jint, jlong};
-use jni::EnvUnowned;
 
 /// `NativeEngine.ABI_VERSION`. Raise both whenever a signature or a packed value of src/jni
 /// changes.

@@ -1,12 +1,12 @@
 //! The native methods of `io.tollgate.Gcra`.
 
 use super::boundary::{
-    call_no_throw, call_with_env, drop_handle, into_handle, to_time_ms, to_wait_ms, Unused,
+    Unused, call_no_throw, call_with_env, drop_handle, into_handle, to_time_ms, to_wait_ms,
 };
 use crate::rate::{Gcra, Refill};
+use jni::EnvUnowned;
 use jni::objects::JClass;
 use jni::sys::{jdouble, jlong};
-use jni::EnvUnowned;
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_Gcra_make<'frame>(

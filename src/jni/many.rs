@@ -3,7 +3,7 @@
 //! They copy keys and decisions through the stack. A critical section would save the copies, but it
 //! holds up the garbage collector, and the engine may wait for memory.
 
-use super::boundary::{call_with_env, to_time_ms, JavaException};
+use super::boundary::{JavaException, call_with_env, to_time_ms};
 use super::closable::open;
 use super::principal::{ask, copy_of};
 use crate::ffi::boundary::catch_panic;

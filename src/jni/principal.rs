@@ -5,11 +5,11 @@
 //! with the name, and store the new handle in the object.
 
 use super::boundary::call_with_env;
-use crate::engine::PrincipalId;
 use crate::Principal;
+use crate::engine::PrincipalId;
 use jni::objects::{JObject, JString};
 use jni::sys::jlong;
-use jni::{jni_sig, jni_str, EnvUnowned};
+use jni::{EnvUnowned, jni_sig, jni_str};
 
 /// Returns a second reference to the environment of the running native method.
 pub(super) fn copy_of<'frame>(env: &EnvUnowned<'frame>) -> EnvUnowned<'frame> {

@@ -1,12 +1,12 @@
 //! The native methods of `io.tollgate.NativeEngine` for quotas and key limits.
 
-use super::boundary::{call_lazy_env, call_with_env, to_jlong, to_time_ms, JavaException};
+use super::boundary::{JavaException, call_lazy_env, call_with_env, to_jlong, to_time_ms};
 use super::closable::open;
 use super::principal::ask;
 use crate::{Engine, Quota};
+use jni::EnvUnowned;
 use jni::objects::{JClass, JObject, JString};
 use jni::sys::{jboolean, jdouble, jlong};
-use jni::EnvUnowned;
 
 /// `Tollgate.NO_KEY_LIMIT`.
 const NO_KEY_LIMIT: jlong = jlong::MAX;

@@ -1,6 +1,6 @@
 //! The native methods of `io.tollgate.NativeEngine` that save an engine and restore it.
 
-use super::boundary::{call_with_env, to_jlong, to_time_ms, try_borrow_handle, JavaException};
+use super::boundary::{JavaException, call_with_env, to_jlong, to_time_ms, try_borrow_handle};
 use super::closable::{engine_into_handle, open};
 use crate::file;
 use crate::snapshot::{out_of_memory, read_snapshot_file};

@@ -4,9 +4,9 @@ use super::boundary::{call_with_env, to_jlong, to_time_ms};
 use super::closable::open;
 use super::principal::{ask, copy_of};
 use crate::Stats;
+use jni::EnvUnowned;
 use jni::objects::{JClass, JDoubleArray, JLongArray, JObject};
 use jni::sys::{jdouble, jint, jlong};
-use jni::EnvUnowned;
 
 /// The counts, and then the gauges, in the order of the components of `TollgateStats`.
 fn spread(stats: &Stats) -> ([jlong; 8], [jdouble; 5]) {

@@ -1,12 +1,12 @@
 //! The native methods of `io.tollgate.TokenBucket`.
 
 use super::boundary::{
-    call_no_throw, call_with_env, drop_handle, into_handle, to_jlong, to_time_ms, to_wait_ms, Unused,
+    Unused, call_no_throw, call_with_env, drop_handle, into_handle, to_jlong, to_time_ms, to_wait_ms,
 };
 use crate::rate::TokenBucket;
+use jni::EnvUnowned;
 use jni::objects::JClass;
 use jni::sys::{jdouble, jlong};
-use jni::EnvUnowned;
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_TokenBucket_make<'frame>(

@@ -1,13 +1,13 @@
 //! The native methods of `io.tollgate.WindowedRate`.
 
 use super::boundary::{
-    call_no_throw, call_with_env, drop_handle, into_handle, to_amount, to_jlong, to_time_ms,
-    with_original_value, JavaException, Unused,
+    JavaException, Unused, call_no_throw, call_with_env, drop_handle, into_handle, to_amount, to_jlong,
+    to_time_ms, with_original_value,
 };
 use crate::rate::{Policy, WindowedRate};
+use jni::EnvUnowned;
 use jni::objects::JClass;
 use jni::sys::{jdouble, jint, jlong};
-use jni::EnvUnowned;
 
 /// The constants of `WindowedRate.Policy`, in their order.
 fn policy(ordinal: jint) -> Result<Policy, JavaException> {

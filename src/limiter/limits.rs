@@ -5,9 +5,9 @@
 //! A quota is a token bucket. Each new key takes a token, and the *burst* is the number of tokens
 //! that a tenant can save up.
 
+use super::KeyLimiter;
 use super::builder::engine_key_limit;
 use super::tenant::NameBuffer;
-use super::KeyLimiter;
 use crate::engine::OwnLimits;
 use crate::key::{Key, ToKey};
 use crate::{ConfigError, Quota};

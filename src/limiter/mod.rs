@@ -27,7 +27,7 @@ use crate::engine::{Name, Outcome, OwnLimits};
 use crate::key::{Key, ToKey};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 use crate::time::source::Clock;
-use crate::{file, snapshot, Engine, Refusal, Restored};
+use crate::{Engine, Refusal, Restored, file, snapshot};
 use std::path::Path;
 use std::{fmt, io};
 use tenant::NameBuffer;

@@ -48,7 +48,7 @@ impl NameBuffer {
 
     #[inline]
     fn encode<const N: usize>(&mut self, numbers: [u64; N]) -> &str {
-        for (digits, number) in self.0[1..].chunks_exact_mut(DIGITS).zip(numbers) {
+        for (digits, number) in self.0[1..].as_chunks_mut::<DIGITS>().0.iter_mut().zip(numbers) {
             for (place, digit) in digits.iter_mut().enumerate() {
                 *digit = (number >> (7 * place)) as u8 & 0x7f;
             }

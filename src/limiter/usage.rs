@@ -1,12 +1,12 @@
 //! Reports each tenant's active (unexpired) keys, its [limits](super#terms), and how often it was
 //! refused. The limits are the key limit on its active keys, and the quota on its new keys.
 
-use super::builder::UNREACHABLE_KEY_LIMIT;
-use super::tenant::{tenant_of, NameBuffer};
 use super::KeyLimiter;
+use super::builder::UNREACHABLE_KEY_LIMIT;
+use super::tenant::{NameBuffer, tenant_of};
+use crate::Quota;
 use crate::engine::Usage;
 use crate::key::{Key, ToKey};
-use crate::Quota;
 
 /// A tenant's active keys, limits and refusals, as [`KeyLimiter::usage`] returns them.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -9,7 +9,7 @@
 
 #![allow(unsafe_code, reason = "mapped memory needs it")]
 
-pub(crate) use system::{Mapping, Unused, IS_AVAILABLE};
+pub(crate) use system::{IS_AVAILABLE, Mapping, Unused};
 
 #[cfg(all(target_os = "linux", not(any(miri, tollgate_loom))))]
 mod system {

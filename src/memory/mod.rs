@@ -22,7 +22,7 @@ mod release;
 pub(crate) use mapped::Mapping;
 pub(crate) use release::Releases;
 
-use crate::sync::{step, Arc, AtomicU64, Ordering::Relaxed};
+use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, step};
 
 /// A memory limit, and the count of the bytes that are reserved under it.
 pub(crate) struct Budget {
@@ -82,7 +82,7 @@ impl Budget {
     pub(crate) fn reserve(&self, bytes: u64) -> Option<Reservation> {
         step();
         let more = |used: u64| used.checked_add(bytes).filter(|&used| used <= self.limit);
-        self.counts.used.fetch_update(Relaxed, Relaxed, more).ok()?;
+        self.counts.used.try_update(Relaxed, Relaxed, more).ok()?;
         Some(Reservation { budget: Arc::clone(&self.counts), bytes: AtomicU64::new(bytes) })
     }
 }

@@ -10,7 +10,7 @@
 //! an arc-swap cell publishes the queue, and a stale count only causes a needless look at the queue
 //! or delays a step.
 
-use super::mapped::{Unused, IS_AVAILABLE};
+use super::mapped::{IS_AVAILABLE, Unused};
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, Swap};
 
 /// The bytes that one step frees. This is the size of a huge page. If huge pages are turned on,

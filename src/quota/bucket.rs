@@ -18,7 +18,7 @@
 //! 3,775, and higher rates are less exact. An interval is at most 2^60 ticks (35 years). The bucket
 //! stops refilling 139 years after its creation.
 
-use crate::error::{above_zero, ConfigError};
+use crate::error::{ConfigError, above_zero};
 
 pub(crate) const TICKS_PER_MS: u64 = 1 << 20;
 /// The maximum time for one token or a full bucket to arrive, in ticks: 35 years.
@@ -149,11 +149,7 @@ impl Bucket {
         // addition.
         let has_not_overflowed = self.empty >= now - self.refill.overflow_threshold();
         let next = if has_not_overflowed { self.empty + interval } else { now - full + interval };
-        if next <= now {
-            Ok(next)
-        } else {
-            Err((next - now).min(interval).div_ceil(TICKS_PER_MS))
-        }
+        if next <= now { Ok(next) } else { Err((next - now).min(interval).div_ceil(TICKS_PER_MS)) }
     }
 
     /// Returns the milliseconds until a caller gets a token, if `ahead` other callers each take one

@@ -5,7 +5,7 @@
 //! once. The capacity is set by the *burst*, as a fraction of the keys that the rate allows in one
 //! window. That window is the time for which the engine remembers a key.
 
-use crate::error::{above_zero, within, ConfigError, Double};
+use crate::error::{ConfigError, Double, above_zero, within};
 
 /// The kind of limiter that enforces the quotas of an engine.
 ///

@@ -101,7 +101,7 @@ impl DispatchEstimator {
         }
         let pushed = messages as f64 / entries as f64;
         // Never fails, because the closure always returns a value.
-        let _ = self.average.fetch_update(Relaxed, Relaxed, |bits| {
+        let _ = self.average.try_update(Relaxed, Relaxed, |bits| {
             let average = f64::from_bits(bits);
             let next = if average.is_nan() {
                 pushed

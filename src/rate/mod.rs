@@ -27,4 +27,4 @@ pub use dispatch::DispatchEstimator;
 pub(crate) use sliding::Samples as SlidingSamples;
 pub use sliding::Sliding;
 pub use token_bucket::TokenBucket;
-pub use windowed::{Policy, WindowedRate, MAX_SAMPLES};
+pub use windowed::{MAX_SAMPLES, Policy, WindowedRate};

@@ -104,7 +104,7 @@ impl Samples {
 
     #[cold]
     fn record_slowly(slot: &AtomicU64, index: u32, events: u32) {
-        let _ = slot.fetch_update(Relaxed, Relaxed, |word| {
+        let _ = slot.try_update(Relaxed, Relaxed, |word| {
             let (held, count) = unpack(word);
             if held == index && count > 0 {
                 return Some(pack(index, count.saturating_add(events)));

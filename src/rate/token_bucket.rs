@@ -17,7 +17,7 @@
 //! a gigabyte a second, after a year, that is four bytes or 4 ns. A call with an earlier time than
 //! the latest sees a lower level, as in Kafka, but no tokens are lost.
 
-use crate::error::{above_zero, ConfigError};
+use crate::error::{ConfigError, above_zero};
 use crate::quota::Charge;
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 use crate::time::steady::SteadyTime;

@@ -41,7 +41,7 @@
 //! - All other accesses depend on a single word, so they are relaxed.
 
 use crate::config::MAX_WINDOW_MS;
-use crate::error::{within, ConfigError};
+use crate::error::{ConfigError, within};
 use crate::sync::{
     AtomicU64,
     Ordering::{AcqRel, Acquire, Relaxed, Release},
@@ -200,17 +200,17 @@ impl WindowedRate {
         let now_ms = self.time.advance(now_ms);
         let current = self.current.load(Relaxed);
         // If time went back, this wraps to more than any `sample_ms`.
-        if now_ms.wrapping_sub(start_of(current)) < self.sample_ms {
-            if let Some(slot) = self.slots.get(slot_of(current)) {
-                let word = slot.word.load(Relaxed);
-                let counted = word.wrapping_sub(tag_of(current));
-                if counted <= MAX_COUNT
-                    && amount <= MAX_COUNT - counted
-                    && slot.word.compare_exchange_weak(word, word + amount, Relaxed, Relaxed).is_ok()
-                {
-                    slot.raise_last(now_ms);
-                    return;
-                }
+        if now_ms.wrapping_sub(start_of(current)) < self.sample_ms
+            && let Some(slot) = self.slots.get(slot_of(current))
+        {
+            let word = slot.word.load(Relaxed);
+            let counted = word.wrapping_sub(tag_of(current));
+            if counted <= MAX_COUNT
+                && amount <= MAX_COUNT - counted
+                && slot.word.compare_exchange_weak(word, word + amount, Relaxed, Relaxed).is_ok()
+            {
+                slot.raise_last(now_ms);
+                return;
             }
         }
         self.record_slowly(amount, now_ms);

@@ -67,13 +67,13 @@ impl Words {
     /// mapping fails, this tries the allocator.
     fn for_blocks(count: usize, releases: &Releases) -> Option<Self> {
         let words = count.checked_mul(WORDS)?;
-        if count >= MIN_MAPPED_BLOCKS {
-            if let Some(mapping) = Mapping::new(words) {
-                return Some(Self::Mapped(Box::new(Mapped {
-                    mapping: Some(mapping),
-                    releases: releases.clone(),
-                })));
-            }
+        if count >= MIN_MAPPED_BLOCKS
+            && let Some(mapping) = Mapping::new(words)
+        {
+            return Some(Self::Mapped(Box::new(Mapped {
+                mapping: Some(mapping),
+                releases: releases.clone(),
+            })));
         }
         allocate_zeroed(words.checked_add(SPARE_WORDS)?).map(Self::Allocated)
     }

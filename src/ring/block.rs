@@ -88,8 +88,8 @@ impl<'a> Block<'a> {
     pub(crate) fn insert(self, bits: u64) -> bool {
         let is_missing = |&word: &usize| self.0[word].load(Relaxed) & mask(bits, word) == 0;
         let Some(last) = (0..WORDS).rev().find(is_missing) else { return false };
-        for word in 0..last {
-            self.0[word].fetch_or(mask(bits, word), Relaxed);
+        for (word, cell) in self.0[..last].iter().enumerate() {
+            cell.fetch_or(mask(bits, word), Relaxed);
         }
         self.0[last].fetch_or(mask(bits, last), Relaxed) & mask(bits, last) == 0
     }

@@ -12,7 +12,7 @@
 //! This file has the rules for any ring. src/engine/keys/growth.rs adds those for principals that
 //! share a memory limit, and src/filter/growth.rs those for a filter.
 
-use super::shape::{Shape, Sizing, BLOCK_BYTES, VERY_LARGE_DIVISOR};
+use super::shape::{BLOCK_BYTES, Shape, Sizing, VERY_LARGE_DIVISOR};
 use super::{Ring, Window};
 
 /// The divisor for the maximum size of one layer: an eighth of the memory limit. The only exception

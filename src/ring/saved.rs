@@ -5,11 +5,11 @@
 //! and those of them that have *moved* out by being recorded again elsewhere. [`crate::snapshot`]
 //! has the layout and its versions.
 
-use super::layer::{salt, UNSALTED};
+use super::layer::{UNSALTED, salt};
 use super::shape::Shape;
 use super::{Counts, Layer, WORDS};
 use crate::snapshot::{Reader, Writer};
-use crate::sync::{step, Ordering::Relaxed};
+use crate::sync::{Ordering::Relaxed, step};
 
 /// A layer that was parsed from a snapshot. It borrows its bits from the snapshot's bytes, so no
 /// memory is allocated for it yet.

@@ -8,11 +8,11 @@
 //! So no atomic is touched and nothing is dropped while a mutex is held: either may switch to
 //! another of the checker's threads.
 
+use Ordering::{AcqRel, Acquire};
 use std::ops::Deref;
 use std::sync::{Arc, Mutex};
-use Ordering::{AcqRel, Acquire};
 
-pub(crate) use checker::sync::atomic::{fence, AtomicBool, AtomicU32, AtomicU64, Ordering};
+pub(crate) use checker::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering, fence};
 #[cfg(not(tollgate_shuttle))]
 use loom as checker;
 #[cfg(tollgate_shuttle)]

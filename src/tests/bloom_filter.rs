@@ -1,4 +1,4 @@
-use super::{in_threads, random::Random, TestClock, LONGEST_MS, WINDOW, WINDOW_MS};
+use super::{LONGEST_MS, TestClock, WINDOW, WINDOW_MS, in_threads, random::Random};
 use crate::{Config, Engine, LayeredBloomFilter, LayeredBloomFilterBuilder};
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;

@@ -1,6 +1,6 @@
 //! What a program gets to handle, and what it may write to its log.
 
-use super::{limiter::builder, TestClock, WINDOW};
+use super::{TestClock, WINDOW, limiter::builder};
 use crate::{ConfigError, KeyLimiter, LayeredBloomFilter, Quota};
 use std::io::ErrorKind;
 use std::time::Duration;

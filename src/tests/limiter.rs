@@ -1,4 +1,4 @@
-use super::{in_threads, random::Random, TestClock, LONGEST_MS, WINDOW_MS};
+use super::{LONGEST_MS, TestClock, WINDOW_MS, in_threads, random::Random};
 use crate::{AsKey, Key, KeyLimiter, KeyLimiterBuilder, Quota, Reason};
 use std::collections::HashMap;
 use std::time::Duration;

@@ -2,7 +2,7 @@
 //!
 //! `TOLLGATE_LOADS` sets how many loads are drawn.
 
-use super::{random::Random, TestClock, LONGEST_MS};
+use super::{LONGEST_MS, TestClock, random::Random};
 use crate::LayeredBloomFilter;
 use std::f64::consts::TAU;
 use std::ops::Range;

@@ -1,5 +1,5 @@
 use super::bloom_filter::builder;
-use super::{in_threads, random::Random, TestClock, WINDOW_MS};
+use super::{TestClock, WINDOW_MS, in_threads, random::Random};
 
 #[test]
 fn many_keys_get_the_answers_of_single_calls() {

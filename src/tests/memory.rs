@@ -1,6 +1,6 @@
 //! The table of bytes for a key in docs/library.md.
 
-use super::{limiter, TestClock, WINDOW, WINDOW_MS};
+use super::{TestClock, WINDOW, WINDOW_MS, limiter};
 use crate::LayeredBloomFilter;
 
 const KEYS: u64 = 100_000;

@@ -45,7 +45,7 @@ impl TestClock {
         self.pass(random.below(most_ms))
     }
 
-    fn reader(&self) -> impl Fn() -> Duration + Send + Sync + 'static {
+    fn reader(&self) -> impl Fn() -> Duration + Send + Sync + 'static + use<> {
         let clock = self.clone();
         move || Duration::from_millis(clock.0.load(Relaxed))
     }

@@ -6,7 +6,7 @@
 
 use super::binomial::most_wrong;
 use super::turns::{call, in_turns, without_stops};
-use super::{random::Random, LONGEST_MS, WINDOW, WINDOW_MS};
+use super::{LONGEST_MS, WINDOW, WINDOW_MS, random::Random};
 use crate::{LayeredBloomFilter, LayeredBloomFilterBuilder};
 use std::cell::Cell;
 use std::collections::HashMap;

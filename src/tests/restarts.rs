@@ -2,7 +2,7 @@
 //!
 //! `TOLLGATE_PLAYS` sets how many plays are drawn.
 
-use super::{limiter::builder, random::Random, TestClock, LONGEST_MS, WINDOW_MS};
+use super::{LONGEST_MS, TestClock, WINDOW_MS, limiter::builder, random::Random};
 use crate::{Config, Engine, KeyLimiter, KeyLimiterBuilder, Quota, Reason, Refused, SnapshotError};
 use std::io::ErrorKind;
 use std::time::Duration;

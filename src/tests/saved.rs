@@ -1,5 +1,5 @@
 use super::limiter::{builder, reason};
-use super::{TestClock, LONGEST_MS, WINDOW_MS};
+use super::{LONGEST_MS, TestClock, WINDOW_MS};
 use crate::limiter::tenant::NameBuffer;
 use crate::time::source::Clock;
 use crate::{Key, KeyLimiter, Quota, Reason};

@@ -1,5 +1,5 @@
 use super::bloom_filter::builder;
-use super::{limiter, random::Random, TestClock, LONGEST_MS, WINDOW_MS};
+use super::{LONGEST_MS, TestClock, WINDOW_MS, limiter, random::Random};
 use std::collections::HashMap;
 use std::fs;
 use std::io::ErrorKind;

@@ -1,5 +1,5 @@
 use super::limiter::{builder, reason};
-use super::{in_threads, random::Random, TestClock, LONGEST_MS, WINDOW_MS};
+use super::{LONGEST_MS, TestClock, WINDOW_MS, in_threads, random::Random};
 use crate::{Quota, Reason};
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-use super::{in_threads, limiter::builder, random::Random, TestClock, LONGEST_MS, WINDOW_MS};
+use super::{LONGEST_MS, TestClock, WINDOW_MS, in_threads, limiter::builder, random::Random};
 use crate::{Key, KeyLimiter, Quota, TenantUsage};
 
 /// Each tenant as its `Debug` shows it.

@@ -5,7 +5,7 @@
 //! plays are drawn.
 
 use super::restarts::one_of;
-use super::{random::Random, TestClock, LONGEST_MS, WINDOW_MS};
+use super::{LONGEST_MS, TestClock, WINDOW_MS, random::Random};
 use crate::{Key, KeyLimiter, KeyLimiterBuilder, Quota, Reason, Refused};
 use std::collections::HashMap;
 use std::ops::Range;
@@ -230,7 +230,8 @@ impl Service {
             return;
         }
         customer.quota = any_quota(&mut self.random).filter(|_| self.random.below(2) == 0);
-        customer.key_limit = Some(any_key_limit(&mut self.random)).filter(|_| self.random.below(2) == 0);
+        let key_limit = any_key_limit(&mut self.random);
+        customer.key_limit = (self.random.below(2) == 0).then_some(key_limit);
         self.both().iter().for_each(|limiter| self.set_own_limits(limiter, tenant));
         self.quota_changed_ms = self.now_ms();
     }

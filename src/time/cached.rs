@@ -57,11 +57,7 @@ impl Reading {
         let holds = ticks.processor == self.last.processor
             && self.last.count < ticks.count
             && ticks.count < self.end_count;
-        if holds {
-            Self { last: ticks, ..self }
-        } else {
-            Self::new(ticks, system())
-        }
+        if holds { Self { last: ticks, ..self } } else { Self::new(ticks, system()) }
     }
 
     fn new(ticks: Ticks, time: Duration) -> Self {

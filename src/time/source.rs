@@ -2,7 +2,7 @@
 //! user has supplied in its place.
 
 use super::cached::CachedClock;
-use super::{uptime::Uptime, ClockKind};
+use super::{ClockKind, uptime::Uptime};
 use crate::sync::Arc;
 use std::fmt;
 use std::time::{Duration, UNIX_EPOCH};

@@ -35,9 +35,7 @@ mod processor {
             const EXTENDED: u32 = 0x8000_0000;
             const POWER_MANAGEMENT: u32 = EXTENDED + 7;
             const IS_INVARIANT: u32 = 1 << 8;
-            #[allow(unused_unsafe, reason = "Rust 1.88 has it as an unsafe function")]
-            // SAFETY: each x86-64 has this instruction.
-            let leaf = |number| unsafe { __cpuid_count(number, 0) };
+            let leaf = |number| __cpuid_count(number, 0);
             let has_rdpid = leaf(0).eax >= FEATURES && leaf(FEATURES).ecx & HAS_RDPID != 0;
             let is_invariant =
                 leaf(EXTENDED).eax >= POWER_MANAGEMENT && leaf(POWER_MANAGEMENT).edx & IS_INVARIANT != 0;

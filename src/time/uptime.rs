@@ -10,7 +10,7 @@ pub(super) use with_sleep::Uptime;
 
 #[cfg(any(target_os = "linux", target_vendor = "apple"))]
 mod with_sleep {
-    use rustix::time::{clock_gettime, ClockId};
+    use rustix::time::{ClockId, clock_gettime};
     use std::time::Duration;
 
     #[cfg(target_os = "linux")]

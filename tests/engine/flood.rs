@@ -55,7 +55,9 @@ impl Flood {
         let all: u64 = hours.iter().map(|hour| hour.uncharged).sum();
         let told = hours.iter().map(|hour| hour.rate_told).sum::<f64>() / hours.len() as f64;
         let measured = all as f64 / (tries * self.hours) as f64;
-        println!("{self:?}: at most {most} uncharged in an hour, {all} in all; share {measured:.2e}, told {told:.2e}");
+        println!(
+            "{self:?}: at most {most} uncharged in an hour, {all} in all; share {measured:.2e}, told {told:.2e}"
+        );
         let allowed = tries as f64 * self.false_positive_rate;
         assert!(most as f64 <= allowed, "{self:?}: {most} uncharged in an hour, {allowed} allowed");
         if all >= 100 {

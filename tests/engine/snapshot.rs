@@ -4,7 +4,7 @@ use proptest::prelude::*;
 use std::fs;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use tollgate::{
-    snapshot, Config, ConfigBuilder, Decision, Engine, Limiter, Principal, Quota, Restored, SnapshotError,
+    Config, ConfigBuilder, Decision, Engine, Limiter, Principal, Quota, Restored, SnapshotError, snapshot,
 };
 
 const HOUR: u64 = 3_600_000;

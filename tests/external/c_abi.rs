@@ -77,7 +77,7 @@ fn assert_smoke(printed: &str) {
 /// tests/CMakeLists.txt runs it with the static one.
 #[test]
 fn smoke_with_the_shared_library() {
-    assert_smoke(&compile_and_run("tests/c/smoke", "c11", Link::Shared));
+    assert_smoke(&compile_and_run("tests/c/smoke", "c23", Link::Shared));
 }
 
 #[test]
@@ -109,7 +109,7 @@ fn no_panic_leaves_any_exported_function() {
         exported(&library).into_iter().filter(|name| !name.starts_with("tollgate_test_")).collect();
     assert!(functions.len() > 35, "{functions:?}");
     let program = scratch("panics");
-    run(compiler().args(["-std=c11", "-o"]).arg(&program).arg(root().join("tests/c/panics.c")).arg("-ldl"));
+    run(compiler().args(["-std=c23", "-o"]).arg(&program).arg(root().join("tests/c/panics.c")).arg("-ldl"));
     let printed = run(Command::new(program).arg(library).args(&functions)).stdout;
     let printed = String::from_utf8(printed).expect("names and numbers");
     let wanted: Vec<_> = functions.iter().map(|name| format!("{name} 1")).collect();

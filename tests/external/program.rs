@@ -57,7 +57,7 @@ pub fn rust_program(name: &str, source: &str) -> PathBuf {
     let program = scratch(name);
     run(Command::new("rustc")
         .current_dir(root())
-        .args(["--edition", "2021", source, "-o"])
+        .args(["--edition", "2024", source, "-o"])
         .arg(&program)
         .arg(format!("--extern=tollgate={}", built.join("libtollgate.rlib").display()))
         .arg(format!("-Ldependency={}", built.join("deps").display())));

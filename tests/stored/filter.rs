@@ -8,7 +8,7 @@
 //! | 30 | 64 to 999 |
 //! | 0 | 60 to 99 again, 1,000 to 1,099, and one key of each other kind |
 
-use crate::{sample, Clock, SAVED_S};
+use crate::{Clock, SAVED_S, sample};
 use std::net::Ipv4Addr;
 use std::ops::Range;
 use std::time::Duration;

@@ -1,6 +1,6 @@
 //! The limiters' files. Each has a window of an hour.
 
-use crate::{sample, Clock, SAVED_S};
+use crate::{Clock, SAVED_S, sample};
 use tollgate::{Key, KeyLimiter, KeyLimiterBuilder, Quota, Reason};
 
 const WINDOW_S: u64 = 3600;

@@ -5,8 +5,8 @@ mod filter;
 mod limiter;
 
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 
 /// The time at which each filter and each limiter was saved, in seconds since 1970.
@@ -34,7 +34,7 @@ impl Clock {
         self.0.store(seconds, Relaxed);
     }
 
-    fn reader(&self) -> impl Fn() -> Duration + Send + Sync + 'static {
+    fn reader(&self) -> impl Fn() -> Duration + Send + Sync + 'static + use<> {
         let seconds = Arc::clone(&self.0);
         move || Duration::from_secs(seconds.load(Relaxed))
     }

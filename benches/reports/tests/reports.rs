@@ -1,6 +1,6 @@
 //! What `tollgate-reports` writes.
 
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};

@@ -28,20 +28,20 @@ use jiff::Timestamp;
 
 use answer::{Advice, Answer};
 use census::Census;
-use forecast::past::Past;
 use forecast::Forecast;
+use forecast::past::Past;
 pub use input::arguments::Arguments;
 use input::broker::Broker;
-use quota::{impact, Recommendation};
-use restart::{id_room, Restart};
+use quota::{Recommendation, impact};
+use restart::{Restart, id_room};
+use scan::Scan;
 use scan::coordinator::{self, Coordinator};
 use scan::reading::Options;
-use scan::Scan;
 
 use crate::budget::{Budget, Outlook, Thresholds};
 use crate::text::{printable, thousands};
 use crate::trace::TraceWriter;
-use crate::{output, Success};
+use crate::{Success, output};
 
 /// The command that asks a running agent.
 const STATUS: &str = "java -jar tollgate-kafka-agent.jar status";
@@ -117,11 +117,7 @@ fn report(arguments: &Arguments, answer: &Answer) -> Result<(), String> {
     if let Some(path) = &arguments.html {
         output::write(path, &report.html()?)?;
     }
-    if arguments.json {
-        output::print_json(answer)
-    } else {
-        output::print(report.text().trim_start())
-    }
+    if arguments.json { output::print_json(answer) } else { output::print(report.text().trim_start()) }
 }
 
 fn write_trace(path: &Path, census: &Census<'_>, recommended: Option<&Recommendation>) -> Result<(), String> {
@@ -149,9 +145,5 @@ fn write_trace(path: &Path, census: &Census<'_>, recommended: Option<&Recommenda
 fn shell_word(path: &Path) -> String {
     let path = path.display().to_string();
     let is_plain = path.chars().all(|c| c.is_alphanumeric() || "/._-".contains(c));
-    if is_plain {
-        path
-    } else {
-        format!("'{}'", path.replace('\'', r"'\''"))
-    }
+    if is_plain { path } else { format!("'{}'", path.replace('\'', r"'\''")) }
 }

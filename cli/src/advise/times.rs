@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use crate::text::{thousands, EARLIEST_PLAUSIBLE_MS};
+use crate::text::{EARLIEST_PLAUSIBLE_MS, thousands};
 
 pub const HOUR_MS: i64 = 3_600_000;
 pub const HOUR_S: u32 = 3_600;

@@ -6,8 +6,8 @@ mod verdict;
 
 use serde::Serialize;
 
-pub use outlook::{switched_off, Outlook, Thresholds, ONLY_PACKS};
-pub use verdict::{disk_text, Verdict};
+pub use outlook::{ONLY_PACKS, Outlook, Thresholds, switched_off};
+pub use verdict::{Verdict, disk_text};
 
 /// What the agent leaves to the broker's own work.
 const WORKING_BYTES: u64 = 48 << 20;
@@ -40,11 +40,7 @@ impl Settings {
 
 /// The agent counts each unpacked entry at its largest size.
 fn entry_bytes(heap_bytes: u64) -> u64 {
-    if heap_bytes < WIDE_POINTERS_FROM {
-        440
-    } else {
-        528
-    }
+    if heap_bytes < WIDE_POINTERS_FROM { 440 } else { 528 }
 }
 
 /// The entries that fit beside the transactional IDs into the agent's `StockLimit`.
@@ -187,11 +183,7 @@ impl Budget {
 
     /// The disk that so many entries take in the agent's files, or 0 if none moves there.
     pub fn disk_bytes(&self, entries: u64) -> u64 {
-        if entries > self.store_entries {
-            entries.saturating_mul(DISK_ENTRY_BYTES)
-        } else {
-            0
-        }
+        if entries > self.store_entries { entries.saturating_mul(DISK_ENTRY_BYTES) } else { 0 }
     }
 
     /// The heap of so many entries with an open transaction.

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::{entry_bytes, Budget, Settings, Verdict, DISK_ENTRY_BYTES, PACKED_ENTRY_BYTES};
+use super::{Budget, DISK_ENTRY_BYTES, PACKED_ENTRY_BYTES, Settings, Verdict, entry_bytes};
 use crate::report::{Report, Table};
 use crate::text::{count, heap_size, thousands};
 
@@ -27,8 +27,7 @@ pub struct Thresholds {
     pub only_packs: bool,
 }
 
-pub const ONLY_PACKS: &str =
-    "With producer.id.quota.mode=pack in server.properties, a running agent refuses nobody, so \
+pub const ONLY_PACKS: &str = "With producer.id.quota.mode=pack in server.properties, a running agent refuses nobody, so \
     transaction state can outgrow the heap. It still packs entries and moves them to disk.";
 
 /// Says that this `setting` switches the budget off.

@@ -49,8 +49,12 @@ impl Verdict {
             bytes => format!(" and moves them to disk. {}", disk_text(bytes)),
         };
         let refused = match self.step? {
-            Step::Refuse => "Their index is too large for this heap, so the agent refuses new producers from the heaviest clients.",
-            Step::None if self.refuses_bursts => "The agent refuses new producers only if many users use their burst at once.",
+            Step::Refuse => {
+                "Their index is too large for this heap, so the agent refuses new producers from the heaviest clients."
+            }
+            Step::None if self.refuses_bursts => {
+                "The agent refuses new producers only if many users use their burst at once."
+            }
             Step::None => "The agent refuses nobody.",
         };
         Some(format!("That is over the budget, so the agent packs entries{disk} {refused}"))

@@ -1,6 +1,6 @@
 //! Lists the partitions in a log directory (`log.dirs`) and their files.
 
-use super::{note, packed, swap, File, Finding, FindingKind};
+use super::{File, Finding, FindingKind, note, packed, swap};
 use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -181,7 +181,10 @@ fn no_log_directory(path: &Path, entries: &[(String, PathBuf)]) -> String {
     let whole = fs::canonicalize(path).unwrap_or_else(|_| path.to_owned());
     match whole.parent() {
         Some(parent) if entries.iter().any(|(name, _)| offset(name, ".log").is_some()) => {
-            format!("{shown} is the directory of one partition: use the log directory that holds it, {}", parent.display())
+            format!(
+                "{shown} is the directory of one partition: use the log directory that holds it, {}",
+                parent.display()
+            )
         }
         _ => format!(
             "{shown} is not a log directory of a Kafka broker: it has no partitions, such as orders-0 with *.log files. Use \
@@ -193,11 +196,7 @@ fn no_log_directory(path: &Path, entries: &[(String, PathBuf)]) -> String {
 fn small_text(path: &Path) -> String {
     // A missing file counts as empty, and so does one that cannot be the broker's.
     let is_small = fs::metadata(path).is_ok_and(|it| it.is_file() && it.len() < 64 << 20);
-    if is_small {
-        fs::read_to_string(path).unwrap_or_default()
-    } else {
-        String::new()
-    }
+    if is_small { fs::read_to_string(path).unwrap_or_default() } else { String::new() }
 }
 
 fn broker(properties: &str) -> Option<(String, i32)> {

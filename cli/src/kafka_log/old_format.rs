@@ -1,7 +1,7 @@
 //! Messages from before Kafka 0.11 (magic 0 and 1): offset (8 bytes), size (4), CRC-32 (4), magic,
 //! attributes, a timestamp in magic 1 (8), then key and value, each after its length (4).
 
-use super::batch::{field, LENGTH_FROM, MAGIC_AT};
+use super::batch::{LENGTH_FROM, MAGIC_AT, field};
 use super::source::{Buffered, Source};
 use std::io;
 

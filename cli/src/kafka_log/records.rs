@@ -1,9 +1,9 @@
 //! The keys and values in a batch (Kafka's `DefaultRecord`).
 
+use super::BatchHeader;
 use super::compression::decompress;
 pub use super::compression::{Fault, MOST_BYTES};
 use super::cursor::Cursor;
-use super::BatchHeader;
 
 pub struct Record<'a> {
     pub key: Option<&'a [u8]>,

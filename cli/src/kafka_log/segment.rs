@@ -10,7 +10,7 @@ use super::batch::{BatchHeader, CHECKED_FROM, HEADER_BYTES, MAGIC_AT};
 use super::old_format::{self, OldMessage};
 use super::records::{Fault, MOST_BYTES};
 use super::source::{Buffered, Source};
-use super::{directory, Finding, FindingKind};
+use super::{Finding, FindingKind, directory};
 use crate::text::{count, thousands};
 use std::collections::VecDeque;
 use std::path::{Path, PathBuf};
@@ -343,11 +343,11 @@ impl<S: Source> Segment<S> {
             return Ok(());
         }
         let (mut from, mut kind, mut text) = (self.position, kind, text);
-        if self.held_is_wrong()? {
-            if let Some(held) = self.held.take() {
-                (from, kind) = (held.position, FindingKind::DamagedBatch);
-                text = "A batch is damaged: its checksum is wrong, and no batch follows it";
-            }
+        if self.held_is_wrong()?
+            && let Some(held) = self.held.take()
+        {
+            (from, kind) = (held.position, FindingKind::DamagedBatch);
+            text = "A batch is damaged: its checksum is wrong, and no batch follows it";
         }
         self.release();
         if let Some(next) = self.search(from + 1)? {

@@ -46,7 +46,7 @@ impl Source for fs::File {
 
     #[cfg(target_os = "linux")]
     fn data_from(&self, position: u64) -> Option<u64> {
-        use nix::unistd::{lseek, Whence};
+        use nix::unistd::{Whence, lseek};
         match lseek(self, position as i64, Whence::SeekData) {
             Ok(data) => Some(data as u64),
             Err(nix::errno::Errno::ENXIO) => None,

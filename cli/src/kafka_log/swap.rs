@@ -3,7 +3,7 @@
 //! The log cleaner writes `*.cleaned`, renames that to `*.swap` when it is complete, deletes the
 //! old segments, and then removes the suffix. After a crash, a `*.log.swap` may be the only copy.
 
-use super::{note, File, Finding, FindingKind, Item, Segment};
+use super::{File, Finding, FindingKind, Item, Segment, note};
 
 pub(super) const UNFINISHED: &str = "The log cleaner is writing this file. The one that it replaces is read.";
 

@@ -1,9 +1,9 @@
 //! CSV: finds the header and the separator, and picks the wanted columns from each row.
 
 use super::fields::Fields;
-use super::lines::{is_remark, Lines};
+use super::lines::{Lines, is_remark};
 use super::value::{quoted, trim};
-use super::{Fault, Row, Shape, MOST_ROW_BYTES};
+use super::{Fault, MOST_ROW_BYTES, Row, Shape};
 
 const SEPARATORS: [(u8, &str); 4] = [(b',', "comma"), (b';', "semicolon"), (b'\t', "tab"), (b'|', "bar")];
 /// The header must be within this many lines, and a row may have as many.

@@ -6,9 +6,9 @@ use std::io::{self, BufRead, Read};
 use serde::Deserialize;
 use serde_json::{Deserializer, Map, Value};
 
-use super::lines::{is_remark, Lines};
+use super::lines::{Lines, is_remark};
 use super::value::{quoted, trim};
-use super::{Fault, Row, Shape, MOST_ROW_BYTES};
+use super::{Fault, MOST_ROW_BYTES, Row, Shape};
 
 type Object = Map<String, Value>;
 
@@ -82,7 +82,7 @@ fn next_in_stream(lines: &mut Lines, row: &mut Row, is_in_array: &mut bool) -> R
         row.line = lines.number + 1;
         match lines.text.fill_buf()?.first() {
             None if std::mem::take(is_in_array) => {
-                return Err(Fault::Row("the array has no ]: the file was cut".to_owned()))
+                return Err(Fault::Row("the array has no ]: the file was cut".to_owned()));
             }
             None => return Ok(None),
             Some(b'[') if !*is_in_array => *is_in_array = true,

@@ -190,6 +190,8 @@ impl TableReader {
     /// Says so if the encoding had to be guessed.
     pub fn note(&self) -> Option<String> {
         let line = self.lines.first_not_utf8?;
-        Some(format!("Line {line} is not UTF-8. Such lines were read as Windows-1252: if names look wrong, save the file as UTF-8."))
+        Some(format!(
+            "Line {line} is not UTF-8. Such lines were read as Windows-1252: if names look wrong, save the file as UTF-8."
+        ))
     }
 }

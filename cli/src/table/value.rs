@@ -1,8 +1,8 @@
 //! Numbers, times and flags as spreadsheets write them. An error says what the value must be.
 
-use jiff::{civil, Timestamp};
+use jiff::{Timestamp, civil};
 
-use crate::text::{printable, EARLIEST_PLAUSIBLE_MS};
+use crate::text::{EARLIEST_PLAUSIBLE_MS, printable};
 
 const WHOLE: &str = "a whole number";
 const IN_RANGE: &str = "a whole number from 0 to 18446744073709551615";

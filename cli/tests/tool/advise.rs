@@ -6,7 +6,7 @@ use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, everything, segment, snapshot, LogDir, CONTROL, TRANSACTIONAL};
+use crate::common::broker::{CONTROL, LogDir, TRANSACTIONAL, batch, everything, segment, snapshot};
 use crate::common::directory;
 use serde_json::Value;
 
@@ -170,7 +170,7 @@ fn nothing_is_written_to_the_directories() {
     let before = everything(&log.0);
     let (_, status) = json(&log, &["--check-crc", "--threads", "7"]);
     assert_eq!(status, 0);
-    assert!(everything(&log.0) == before);
+    assert_eq!(everything(&log.0), before);
 }
 
 #[test]

@@ -4,8 +4,8 @@ use proptest::prelude::*;
 use serde_json::Value;
 
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, LogDir};
-use crate::common::transaction_log::{batch_of, tombstone, State};
+use crate::common::broker::{LogDir, batch};
+use crate::common::transaction_log::{State, batch_of, tombstone};
 use crate::common::{advice, directory, seeded};
 
 const START_MS: i64 = 1_700_000_000_000;
@@ -30,11 +30,7 @@ struct Workload {
 
 impl Workload {
     fn bytes_each(&self) -> f64 {
-        if self.takes_ids {
-            1_000.0
-        } else {
-            317.0
-        }
+        if self.takes_ids { 1_000.0 } else { 317.0 }
     }
 
     /// When each producer begins.

@@ -4,9 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Output;
 
-use crate::common::broker::{batch, LogDir};
+use crate::common::broker::{LogDir, batch};
 use crate::common::{directory, tollgate};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 /// A home with the log directories `a`, `b`, `c,d` and `dé`. Each has one producer.
 fn home(test: &str) -> PathBuf {

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, LogDir};
+use crate::common::broker::{LogDir, batch};
 use crate::common::directory;
 use serde_json::Value;
 

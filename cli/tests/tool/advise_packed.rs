@@ -3,10 +3,10 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
-use crate::common::broker::{batch, snapshot, LogDir};
-use crate::common::packed::{self, one_shot, Row};
+use crate::common::broker::{LogDir, batch, snapshot};
+use crate::common::packed::{self, Row, one_shot};
 use crate::common::{advice, directory, tollgate};
 
 const AT: [&str; 2] = ["--at", "2023-11-14T22:13:20Z"];
@@ -128,8 +128,10 @@ fn after_a_crash_a_broker_without_the_agent_replays_the_active_segment() {
     let settings = log.without_cleaner("");
     let arguments = [&AT[..], &[&settings, "--heap", "1m"]].concat();
     assert_eq!(entries(&advice::json(&log, &arguments)), json!([5_000, 4_000, 1_000]));
-    assert!(advice::text(&log, &arguments)
-        .contains("remove the agent. Kafka's snapshots then hold at most 595 entries."));
+    assert!(
+        advice::text(&log, &arguments)
+            .contains("remove the agent. Kafka's snapshots then hold at most 595 entries.")
+    );
     // A stock broker with this heap might hold them all, so a clean stop leaves whole snapshots.
     let text = advice::text(&log, &[&AT[..], &[&settings, "--heap", "8m"]].concat());
     assert!(text.contains("may fail without it") && !text.contains("then hold at most"), "{text}");

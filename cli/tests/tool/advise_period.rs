@@ -2,7 +2,7 @@
 
 use crate::common::advice::{json, text};
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, LogDir};
+use crate::common::broker::{LogDir, batch};
 use crate::common::directory;
 
 const HOUR: i64 = 3_600_000;

@@ -7,10 +7,10 @@ use crate::common::advice::{json, text};
 use crate::common::application::Application::{self, Flink, Job, Leak, Mirror, Service};
 use crate::common::application::{DAY_S, HOUR_S, START_MS};
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, snapshot, LogDir, TRANSACTIONAL};
+use crate::common::broker::{LogDir, TRANSACTIONAL, batch, snapshot};
 use crate::common::directory;
 use proptest::prelude::*;
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use tollgate::{Config, Decision, Engine, Quota};
 
 const LEAK: Application = Leak { from_s: 0, per_hour: 3_000 };

@@ -5,9 +5,9 @@
 use std::fs;
 
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, snapshot, LogDir, CONTROL, TRANSACTIONAL};
+use crate::common::broker::{CONTROL, LogDir, TRANSACTIONAL, batch, snapshot};
 use crate::common::{directory, tollgate};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 const AT: &str = "2023-11-14T22:13:20Z";
 const AT_MS: i64 = 1_700_000_000_000;

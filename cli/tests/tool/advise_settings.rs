@@ -3,9 +3,9 @@
 use std::fs;
 
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, LogDir};
+use crate::common::broker::{LogDir, batch};
 use crate::common::{advice, directory};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 const AT: &str = "2023-11-14T22:13:20Z";
 const AT_MS: i64 = 1_700_000_000_000;

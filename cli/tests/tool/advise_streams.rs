@@ -5,8 +5,8 @@ use std::process::Command;
 use serde_json::json;
 
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, LogDir, TRANSACTIONAL};
-use crate::common::transaction_log::{batch_of, State};
+use crate::common::broker::{LogDir, TRANSACTIONAL, batch};
+use crate::common::transaction_log::{State, batch_of};
 use crate::common::{advice, directory};
 
 const START_MS: i64 = 1_700_000_000_000;

@@ -1,10 +1,10 @@
 //! The first lines of `tollgate advise`, and whether their forecast comes true.
 
 use proptest::prelude::*;
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, snapshot, LogDir};
+use crate::common::broker::{LogDir, batch, snapshot};
 use crate::common::{advice, directory, seeded};
 
 const START_MS: i64 = 1_700_000_000_000;

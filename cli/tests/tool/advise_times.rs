@@ -4,10 +4,10 @@ use std::collections::HashMap;
 use std::fs::File;
 use std::time::{Duration, UNIX_EPOCH};
 
-use crate::common::broker::{batch, snapshot, LogDir};
+use crate::common::broker::{LogDir, batch, snapshot};
 use crate::common::{directory, tollgate};
 use proptest::prelude::*;
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 const HOUR: i64 = 3_600_000;
 const DAY: i64 = 24 * HOUR;

@@ -4,10 +4,10 @@ use std::fs;
 use std::ops::Range;
 
 use crate::common::batch::Batch;
-use crate::common::broker::{batch, segment, LogDir};
-use crate::common::transaction_log::{batch_of, tombstone, Record, State};
+use crate::common::broker::{LogDir, batch, segment};
+use crate::common::transaction_log::{Record, State, batch_of, tombstone};
 use crate::common::{directory, tollgate};
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 
 const AT: &str = "2023-11-14T22:13:20Z";
 const AT_MS: i64 = 1_700_000_000_000;

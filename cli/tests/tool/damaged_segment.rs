@@ -2,7 +2,7 @@
 //! wrong, and return all that is good.
 
 use crate::common::batch::Batch;
-use crate::common::seen::{walk, REAL};
+use crate::common::seen::{REAL, walk};
 use proptest::prelude::*;
 use std::ops::Range;
 use tollgate_cli::kafka_log::{BatchHeader, FindingKind};
@@ -171,7 +171,7 @@ fn old_messages_in_any_damage_end() {
         for check_crc in [false, true] {
             let seen = walk(&bytes, check_crc);
             assert!(is_in_batch || seen.positions() == [297], "bit {bit}");
-            assert!(!seen.findings.is_empty());
+            assert_ne!(seen.findings, []);
         }
     }
 }

@@ -4,8 +4,8 @@ use std::fs;
 use std::path::Path;
 use std::process::{Command, Output};
 
-use crate::common::broker::{batch, LogDir};
-use crate::common::{advice, START};
+use crate::common::broker::{LogDir, batch};
+use crate::common::{START, advice};
 
 /// Each `$ tollgate …` command of the pages, with the output below it.
 fn shown() -> Vec<(String, String)> {
@@ -25,7 +25,7 @@ fn run(command: &str, directory: &Path) -> Output {
 fn size_prints_what_the_page_shows() {
     let mut shown = shown();
     shown.retain(|(command, _)| command.starts_with("tollgate size "));
-    assert!(!shown.is_empty());
+    assert_ne!(shown, []);
     for (command, printed) in shown {
         let output = run(&command, Path::new("."));
         assert_eq!(String::from_utf8(output.stdout).unwrap(), printed, "{command}");

@@ -81,5 +81,5 @@ fn missing_and_relative_paths_are_refused() {
         let message = String::from_utf8(output.stderr).unwrap();
         assert!(message.contains(said), "{message}");
     }
-    assert!(files(&root).is_empty());
+    assert_eq!(files(&root), [] as [PathBuf; 0]);
 }

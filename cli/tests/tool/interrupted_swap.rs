@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::common::broker::{batch, segment, LogDir};
+use crate::common::broker::{LogDir, batch, segment};
 use proptest::prelude::*;
 use tollgate_cli::kafka_log::{Item, LogDirectory, Segment};
 

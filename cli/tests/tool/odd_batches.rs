@@ -2,7 +2,7 @@
 
 use crate::common::batch::Batch;
 use crate::common::broker::segment;
-use crate::common::seen::{walk, REAL};
+use crate::common::seen::{REAL, walk};
 use proptest::prelude::*;
 
 fn any_batch() -> impl Strategy<Value = Batch> {

@@ -7,12 +7,12 @@ use std::path::PathBuf;
 
 use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
-use serde_json::{json, Value};
+use serde_json::{Value, json};
 use tollgate_cli::kafka_log::producer_snapshot::Marker;
-use tollgate_cli::kafka_log::{packed, File, Finding, FindingKind};
+use tollgate_cli::kafka_log::{File, Finding, FindingKind, packed};
 
 use crate::common::broker::LogDir;
-use crate::common::packed::{marked_snapshot, one_shot, tombstone, Header, Row};
+use crate::common::packed::{Header, Row, marked_snapshot, one_shot, tombstone};
 use crate::common::{directory, seeded, tollgate};
 
 const AT: [&str; 2] = ["--at", "2023-11-14T22:13:20Z"];

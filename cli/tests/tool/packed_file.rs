@@ -11,7 +11,7 @@ use tollgate_cli::kafka_log::packed::{self, parse};
 use tollgate_cli::kafka_log::producer_snapshot::{self, ProducerEntry};
 use tollgate_cli::kafka_log::{File, FindingKind};
 
-use crate::common::packed::{block, file, one_shot, signed, unsigned, Header, PackedBatch, Row};
+use crate::common::packed::{Header, PackedBatch, Row, block, file, one_shot, signed, unsigned};
 use crate::common::seeded;
 
 const OFFSET: u64 = 5_000;

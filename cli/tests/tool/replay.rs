@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 
-use crate::common::{assert_loads_nothing_from_anywhere, directory, tollgate, START};
+use crate::common::{START, assert_loads_nothing_from_anywhere, directory, tollgate};
 use serde_json::Value;
 
 const MINUTE: u64 = 60_000;
@@ -167,7 +167,7 @@ fn a_bad_line_ends_the_replay_or_is_counted() {
         .unwrap();
     let output = replay(&trace, &["--rate", "5"]);
     assert_eq!(output.status.code(), Some(1));
-    assert!(output.stdout.is_empty());
+    assert_eq!(output.stdout, b"");
     let said = format!(
         "tollgate: {}, line 3: time_ms = 'soon': must be milliseconds since 1970, or a time such as \
          2026-11-30T18:25:00Z (--skip-bad-lines skips such lines)\n",

@@ -6,7 +6,7 @@ use std::io::Write;
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
-use crate::common::{directory, tollgate, START};
+use crate::common::{START, directory, tollgate};
 
 /// Memory depends on the number of IDs in a window, not on the length of the trace.
 #[cfg(target_os = "linux")]

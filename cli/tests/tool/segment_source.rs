@@ -2,7 +2,7 @@
 //! meanwhile, or if the disk fails.
 
 use crate::common::batch::Batch;
-use crate::common::seen::{walk, walk_source, REAL};
+use crate::common::seen::{REAL, walk, walk_source};
 use std::cell::Cell;
 use std::io;
 use tollgate_cli::kafka_log::{FindingKind, Source};

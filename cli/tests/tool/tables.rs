@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, Cursor, Read};
 
-use crate::common::broker::{batch, LogDir};
+use crate::common::broker::{LogDir, batch};
 use crate::common::form::any_form;
-use crate::common::{directory, tollgate, START};
+use crate::common::{START, directory, tollgate};
 use proptest::prelude::*;
 use tollgate_cli::trace::{TraceError, TraceReader};
 

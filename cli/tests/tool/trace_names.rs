@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use crate::common::broker::{batch, LogDir};
+use crate::common::broker::{LogDir, batch};
 use crate::common::{directory, tollgate};
 use proptest::prelude::*;
 use tollgate_cli::trace::{Event, TraceReader, TraceWriter};

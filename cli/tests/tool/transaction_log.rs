@@ -2,13 +2,13 @@
 
 use proptest::prelude::*;
 use proptest::sample::Index;
-use tollgate_cli::kafka_log::records::{self, Fault, Record, MOST_BYTES};
-use tollgate_cli::kafka_log::transaction_log::{change, Change, Transaction};
 use tollgate_cli::kafka_log::BatchHeader;
+use tollgate_cli::kafka_log::records::{self, Fault, MOST_BYTES, Record};
+use tollgate_cli::kafka_log::transaction_log::{Change, Transaction, change};
 
 use crate::common::batch::Batch;
 use crate::common::seeded;
-use crate::common::transaction_log::{batch_of, compress, tombstone, State, EMPTY};
+use crate::common::transaction_log::{EMPTY, State, batch_of, compress, tombstone};
 
 /// An ID, and its state unless it is deleted.
 type Written = (String, Option<State>);

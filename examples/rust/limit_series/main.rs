@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::time::{SystemTime, UNIX_EPOCH};
 use text_format::Line;
-use tollgate::{snapshot, Config, Decision, Engine};
+use tollgate::{Config, Decision, Engine, snapshot};
 
 const HELP: &str = "\
 Usage: limit_series STATE JOB LIMIT < SCRAPE

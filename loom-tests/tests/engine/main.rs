@@ -5,13 +5,13 @@
 mod record;
 
 use record::Record;
-use shuttle::rand::{thread_rng, Rng};
+use shuttle::rand::{Rng, thread_rng};
 use shuttle::thread;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use tollgate::Decision::{self, Admitted, Known};
 use tollgate::{ConfigBuilder, Engine, Principal};
-use tollgate_loom_tests::{quota, shuffle, PERIOD, WINDOW};
+use tollgate_loom_tests::{PERIOD, WINDOW, quota, shuffle};
 
 const NAMES: [&str; 3] = ["alice", "bob", "carol"];
 

@@ -3,8 +3,8 @@
 //! A call is kept with its place among the beginnings and ends of all calls, and with the latest
 //! time at both. The call was decided at a time between the two.
 
-use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use tollgate::{Decision, Engine, Principal};
 
 /// One call of `track`.

@@ -4,11 +4,11 @@ use crate::model::{Answer, Model, Step};
 use crate::order::{self, Event};
 use crate::scenario::{below, one_of};
 use crate::story;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 use tollgate::KeyLimiter;
-use tollgate_loom_tests::{quota, shuffle_in_runs, WINDOW};
+use tollgate_loom_tests::{WINDOW, quota, shuffle_in_runs};
 
 const TENANT: &str = "acme";
 const KEYS: usize = 4;

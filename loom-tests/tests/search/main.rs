@@ -12,10 +12,10 @@ mod sources;
 use model::{Answer, Model, Step};
 use order::Event;
 use scenario::{Call, Scenario, Store};
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use tollgate::{Decision, Engine, Principal, Touch};
-use tollgate_loom_tests::{config, quota, shuffle_in_runs, PERIOD};
+use tollgate_loom_tests::{PERIOD, config, quota, shuffle_in_runs};
 
 const NAME: &str = "alice";
 const SOURCE: u64 = 1;

@@ -1,7 +1,7 @@
 //! Draws the settings, the keys and the calls from the seed of the schedule.
 
-use crate::model::{Step, PERIODS};
-use shuttle::rand::{thread_rng, Rng};
+use crate::model::{PERIODS, Step};
+use shuttle::rand::{Rng, thread_rng};
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 /// More keys than any scenario has.
@@ -56,7 +56,7 @@ fn collides(key: u64, seed: u64) -> bool {
 
 impl Scenario {
     pub fn draw(store: Store) -> Self {
-        let seed = thread_rng().gen();
+        let seed = thread_rng().r#gen();
         let must_collide = below(4) > 0;
         let mut keys = (0..).filter(|&key| !must_collide || collides(key, seed));
         // Just below where the exact set, a layer, a bucket or a page is full.

@@ -5,8 +5,8 @@
 
 use crate::scenario::{below, one_of};
 use std::collections::BTreeMap;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use tollgate::{Decision, Engine, Principal};
 use tollgate_loom_tests::{config, quota, shuffle_in_runs};
 

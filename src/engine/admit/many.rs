@@ -13,11 +13,11 @@
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`admit`](crate::engine::admit).
 
-use super::call::{set_bits, Call, Counts, Outcome};
+use super::call::{Call, Counts, Outcome, set_bits};
 use crate::decision::Decision;
 use crate::engine::principal::{Attempt, Operation, Plan, PrincipalValue, Published, State, View, Write};
 use crate::engine::{Engine, Principal};
-use crate::ring::{HashedKey, GROUP};
+use crate::ring::{GROUP, HashedKey};
 
 /// How many keys ahead a call prefetches. The number is small, because a processor can have only a
 /// few dozen memory requests in flight.
@@ -134,11 +134,7 @@ impl Engine {
         // After a concurrent change, the keys may never have been known all at once: one may have
         // ended before an earlier one was admitted. Then decide them one by one. That is wait-free
         // for known keys, and a second try would not be.
-        if view.is_consistent() {
-            known
-        } else {
-            0
-        }
+        if view.is_consistent() { known } else { 0 }
     }
 
     /// Decides about the keys of a group that the fast path has not answered, until the call's

@@ -8,7 +8,7 @@
 //! Terms are defined in [`engine`](crate::engine#terms) and [`keys`](crate::engine::keys#terms).
 
 use crate::ring::Window;
-use crate::small_map::{SmallMap, INLINE};
+use crate::small_map::{INLINE, SmallMap};
 
 /// The maximum number of keys in an exact set. It is 2 under a model checker, so that a set grows
 /// into a Bloom filter within the few steps that the checker can explore.
@@ -52,10 +52,11 @@ impl ExactSet {
         self.drop_expired(window);
         let before_ms = self.recorded_ms(key);
         // Evict a recently expired key only if the set has no free entry.
-        if before_ms.is_none() && self.0.is_full() {
-            if let Some((oldest, _)) = self.entries().min_by_key(|&(_, recorded_ms)| recorded_ms) {
-                self.0.remove(oldest);
-            }
+        if before_ms.is_none()
+            && self.0.is_full()
+            && let Some((oldest, _)) = self.entries().min_by_key(|&(_, recorded_ms)| recorded_ms)
+        {
+            self.0.remove(oldest);
         }
         self.0.insert(key, window.now_ms.max(before_ms.unwrap_or(0)));
     }

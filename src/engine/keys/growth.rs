@@ -10,10 +10,10 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms) and [`keys`](crate::engine::keys#terms).
 
-use super::{Keys, EXACT_SET_CAPACITY};
-use crate::ring::growth::{first_shape, flood_bytes, with_margin, Demand, FullPeriod, LARGEST_LAYER_DIVISOR};
-use crate::ring::shape::{Shape, Sizing, BLOCK_BYTES};
+use super::{EXACT_SET_CAPACITY, Keys};
 use crate::ring::Window;
+use crate::ring::growth::{Demand, FullPeriod, LARGEST_LAYER_DIVISOR, first_shape, flood_bytes, with_margin};
+use crate::ring::shape::{BLOCK_BYTES, Shape, Sizing};
 
 /// A principal's starting capacity is at most the largest layer's capacity divided by this number.
 const START_DIVISOR: u64 = 8;

@@ -7,7 +7,7 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms) and [`keys`](crate::engine::keys#terms).
 
-use super::{Keys, Table, EXACT_SET_CAPACITY};
+use super::{EXACT_SET_CAPACITY, Keys, Table};
 use crate::ring::{Cohort, Window};
 use crate::stats::Stats;
 

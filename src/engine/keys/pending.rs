@@ -9,7 +9,7 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms) and [`keys`](crate::engine::keys#terms).
 
-use crate::ring::{KeyHash, Layer, Place, GROUP};
+use crate::ring::{GROUP, KeyHash, Layer, Place};
 
 pub(super) struct Pending {
     pub(super) places: Vec<Place>,

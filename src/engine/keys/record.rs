@@ -5,7 +5,7 @@
 
 use super::pending::Pending;
 use super::table::Word;
-use super::{Exact, Keys, Lookup, EXACT_SET_CAPACITY};
+use super::{EXACT_SET_CAPACITY, Exact, Keys, Lookup};
 use crate::ring::{Place, Window};
 
 /// The store in which a key is to be recorded, and the key's position there.

@@ -12,7 +12,7 @@
 //! [`table`](crate::engine::keys::table#terms).
 
 use super::exact_set::ExactSet;
-use super::table::{SavedTable, Table, SLICES_PER_PERIOD};
+use super::table::{SLICES_PER_PERIOD, SavedTable, Table};
 use super::{Exact, Keys};
 use crate::memory::Budget;
 use crate::ring::{KeyHash, Layer, Ring, SavedLayer, Window};

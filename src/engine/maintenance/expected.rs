@@ -40,10 +40,10 @@ impl Engine {
             let is_set_full = keys.live_count(window) >= EXACT_SET_CAPACITY as u64;
             is_set_full.then(|| self.growth.expected_layer(&keys, keys_per_window, window))
         };
-        if let Some(shape) = self.view(id, first_layer).flatten() {
-            if let Some(memory) = self.budget.reserve(Layer::bytes_for(shape)) {
-                self.publish_layer(id, &Layer::reserved(window.now_ms, shape, memory), window);
-            }
+        if let Some(shape) = self.view(id, first_layer).flatten()
+            && let Some(memory) = self.budget.reserve(Layer::bytes_for(shape))
+        {
+            self.publish_layer(id, &Layer::reserved(window.now_ms, shape, memory), window);
         }
         decision
     }

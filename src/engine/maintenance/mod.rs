@@ -22,14 +22,14 @@ mod sweeper;
 pub(crate) use shortage::Shortage;
 pub(crate) use sweeper::Sweeper;
 
+use super::Engine;
 use super::keys::Overfill;
 use super::principal::{Attempt, CountedSources, PrincipalId, PrincipalValue, SharedSources, State};
 use super::registry::Slot;
-use super::Engine;
 use crate::memory::{NameMemory, Reservation};
 use crate::quota::sources::Decay;
 use crate::ring::{Layer, Window};
-use crate::sync::{pause, Arc, Ordering::Relaxed};
+use crate::sync::{Arc, Ordering::Relaxed, pause};
 use std::collections::BinaryHeap;
 
 /// The number of back-off steps of a short wait: some microseconds in all.

@@ -11,9 +11,9 @@
 //! [`table`](crate::engine::keys::table#terms).
 
 use super::WaitPolicy;
+use crate::engine::Engine;
 use crate::engine::keys::table::{Page, RebuildPlan, Resize, Table};
 use crate::engine::principal::{PrincipalId, State, Write};
-use crate::engine::Engine;
 use crate::memory::Reservation;
 use crate::ring::{HashedKey, Window};
 use crate::sync::Arc;

@@ -10,10 +10,10 @@
 //! Terms are defined in [`engine`](crate::engine#terms) and
 //! [`table`](crate::engine::keys::table#terms).
 
+use crate::engine::Engine;
 use crate::engine::keys::table::FINGERPRINT_BITS;
 use crate::engine::principal::{PrincipalId, View};
 use crate::engine::registry::Slot;
-use crate::engine::Engine;
 use crate::stats::Swept;
 use crate::sync::Ordering::Relaxed;
 

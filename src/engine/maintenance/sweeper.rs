@@ -21,7 +21,7 @@
 //! No thread owns the cursor, so a paused thread blocks no other. All orderings are relaxed: any
 //! value of the cursor is safe, and a race at worst repeats some visits.
 
-use crate::sync::{AtomicU128, AtomicU64, Ordering::Relaxed};
+use crate::sync::{AtomicU64, AtomicU128, Ordering::Relaxed};
 use crate::{Config, Engine, Swept};
 
 /// The maximum number of slots, or pages of a tenant's table, that a normal step sweeps.

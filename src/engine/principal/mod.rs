@@ -27,14 +27,14 @@ pub(crate) use plan::{Attempt, EndPlan, Missing, Operation, Plan};
 pub(crate) use state::State;
 pub(crate) use view::{Loaded, Published, View};
 
-use super::keys::{table, Keys, EXACT_SET_CAPACITY};
+use super::keys::{EXACT_SET_CAPACITY, Keys, table};
 use super::limits::OwnLimits;
 use super::name::Label;
 use crate::config::{Config, MAX_PRINCIPALS};
 use crate::quota::sources::{Decay, Sources};
-use crate::quota::{state::QuotaState, windowed_limiter::SAMPLES_BYTES, Limiter};
+use crate::quota::{Limiter, state::QuotaState, windowed_limiter::SAMPLES_BYTES};
 use crate::ring::Window;
-use crate::sync::{next_serial, Arc, AtomicU64, Ordering::Relaxed, ARC_BYTES};
+use crate::sync::{ARC_BYTES, Arc, AtomicU64, Ordering::Relaxed, next_serial};
 use crate::{memory::NameMemory, rate::SlidingSamples, stats::Stats};
 
 /// The bytes reserved for a principal, not counting its name and keys. This number must not grow,

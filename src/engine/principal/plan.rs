@@ -6,9 +6,9 @@
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`principal`](crate::engine::principal#terms).
 
+use super::PrincipalValue;
 use super::descriptor::Write;
 use super::state::State;
-use super::PrincipalValue;
 use crate::decision::Refusal;
 use crate::engine::keys::{Destination, Found, Lookup, Overfill};
 use crate::quota::state::{Payment, Refused};
@@ -176,7 +176,7 @@ impl State<'_> {
         let payment = match (self.payment(source), source) {
             (Ok(payment), _) => Some(payment),
             (Err(_), Some(source)) if principal.is_second_source(source) => {
-                return Err(Missing::SecondSource(source))
+                return Err(Missing::SecondSource(source));
             }
             (Err((refusal, refused)), _) => return Ok(Plan::Refuse(refusal, refused)),
         };

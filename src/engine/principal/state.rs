@@ -10,7 +10,7 @@
 use super::descriptor::Finished;
 use super::{PrincipalId, PrincipalValue, Shared};
 use crate::decision::Refusal;
-use crate::engine::keys::{table::Table, Found};
+use crate::engine::keys::{Found, table::Table};
 use crate::engine::limits::OwnLimits;
 use crate::quota::state::{Payment, QuotaState, Refused};
 use crate::ring::{HashedKey, Layer, Window};

@@ -10,8 +10,9 @@
 //! Terms are defined in [`engine`](crate::engine#terms).
 
 use crate::sync::{
-    step, AtomicU32, AtomicU64,
+    AtomicU32, AtomicU64,
     Ordering::{AcqRel, Acquire, Relaxed},
+    step,
 };
 
 /// The slot number that marks the bottom of the stack.
@@ -39,7 +40,7 @@ impl FreeSlots {
             step();
             Some((top >> 32).wrapping_add(1) << 32 | u64::from(next))
         };
-        self.top.fetch_update(AcqRel, Acquire, tagged).ok().map(|top| top as u32)
+        self.top.try_update(AcqRel, Acquire, tagged).ok().map(|top| top as u32)
     }
 
     pub(crate) fn pop(&self) -> Option<u32> {

@@ -19,7 +19,7 @@
 //! Terms are defined in [`engine`](crate::engine#terms).
 
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
-use crate::sync::{step, AtomicU32, AtomicU64};
+use crate::sync::{AtomicU32, AtomicU64, step};
 
 /// The average number of names in a bucket when there are `max_principals` names.
 const NAMES_PER_BUCKET: u32 = 4;

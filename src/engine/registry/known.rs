@@ -12,7 +12,7 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms).
 
-use crate::sync::{own_row, thread_number, AtomicU64, Ordering::Relaxed, OWN_ROWS};
+use crate::sync::{AtomicU64, OWN_ROWS, Ordering::Relaxed, own_row, thread_number};
 
 const SHARED_ROWS: usize = OWN_ROWS.div_ceil(2);
 /// The number of unused counters after each row. Without them, the rows of a small engine would

@@ -3,11 +3,11 @@
 //! The bytes are copied, because a critical section holds up the garbage collector, and the engine
 //! may wait for memory.
 
-use crate::jni::boundary::JavaException;
 use crate::Key;
+use crate::jni::boundary::JavaException;
+use jni::EnvUnowned;
 use jni::objects::JByteArray;
 use jni::sys::{jint, jlong};
-use jni::EnvUnowned;
 
 /// Longer keys go to the heap.
 const STACK_BYTES: usize = 128;

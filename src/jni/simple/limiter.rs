@@ -3,16 +3,16 @@
 use super::{call_time, key::KeyBuffer, not_restored, replaced_time, window};
 use crate::file;
 use crate::jni::boundary::{
-    call_lazy_env, call_no_throw, call_with_env, drop_handle, into_handle, to_amount, to_jlong,
-    with_original_value, JavaException, Unused,
+    JavaException, Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, into_handle, to_amount,
+    to_jlong, with_original_value,
 };
-use crate::jni::closable::{open_as, Closable};
+use crate::jni::closable::{Closable, open_as};
 use crate::jni::quota::key_limit;
 use crate::jni::snapshot::{copy_of, to_array};
 use crate::{KeyLimiter, Quota};
+use jni::EnvUnowned;
 use jni::objects::{JByteArray, JClass, JString};
 use jni::sys::{jboolean, jdouble, jint, jlong};
-use jni::EnvUnowned;
 use std::path::Path;
 use std::time::Duration;
 

@@ -2,13 +2,13 @@
 
 use super::{bloom_filter::CLASS, replaced_time};
 use crate::filter::many::Operation;
-use crate::jni::boundary::{call_with_env, JavaException};
+use crate::jni::boundary::{JavaException, call_with_env};
 use crate::jni::closable::open_as;
 use crate::jni::snapshot::copy_of;
 use crate::{Key, LayeredBloomFilter};
+use jni::EnvUnowned;
 use jni::objects::{JBooleanArray, JByteArray, JClass, JLongArray};
 use jni::sys::{jboolean, jint, jlong};
-use jni::EnvUnowned;
 
 /// So many numbers are copied through the stack at a time.
 const CHUNK: usize = 256;

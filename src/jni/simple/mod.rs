@@ -9,9 +9,9 @@ mod many;
 mod tenant_limits;
 mod tenant_usage;
 
-use super::boundary::{with_original_value, JavaException};
-use crate::time::source::Clock;
+use super::boundary::{JavaException, with_original_value};
 use crate::ConfigError;
+use crate::time::source::Clock;
 use jni::sys::{jint, jlong};
 use std::io;
 use std::time::Duration;

@@ -1,14 +1,14 @@
 //! The native methods of `io.tollgate.KeyLimiter` for the default limits and for single tenants.
 
 use super::{call_time, key::KeyBuffer, limiter::CLASS};
-use crate::jni::boundary::{call_lazy_env, to_jlong, JavaException};
+use crate::jni::boundary::{JavaException, call_lazy_env, to_jlong};
 use crate::jni::closable::open_as;
 use crate::jni::quota::key_limit;
 use crate::limiter::limits::Change;
 use crate::{KeyLimiter, Quota};
+use jni::EnvUnowned;
 use jni::objects::{JByteArray, JClass};
 use jni::sys::{jboolean, jdouble, jint, jlong};
-use jni::EnvUnowned;
 
 /// `kind` to `burst` are the fields of `TenantChange.java`.
 #[unsafe(no_mangle)]

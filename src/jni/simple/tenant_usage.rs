@@ -3,7 +3,7 @@
 //! Both return bytes, which `TenantUsages.java` reads. So no Java code runs within a native call.
 
 use super::{call_time, key::KeyBuffer, limiter::CLASS};
-use crate::jni::boundary::{call_with_env, to_jlong, JavaException};
+use crate::jni::boundary::{JavaException, call_with_env, to_jlong};
 use crate::jni::closable::open_as;
 use crate::{Key, KeyLimiter, TenantUsage};
 use jni::objects::{JByteArray, JClass};

@@ -5,7 +5,7 @@
 //! restore, the limiter goes on from that balance. If the engine then has another default quota,
 //! that is an ordinary change of quota.
 
-use super::{refill, span, LimiterState, QuotaState};
+use super::{LimiterState, QuotaState, refill, span};
 use crate::quota::shared_bucket::{Level, SharedBucket};
 use crate::quota::terms::{Limiter, LimiterConfig, Quota};
 use crate::quota::windowed_limiter::{SampleCount, WindowedLimiter};

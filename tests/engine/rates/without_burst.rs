@@ -47,15 +47,17 @@ fn a_quota_keeps_its_rate_with_and_without_a_source() {
             let engine = Engine::new(Config::builder().seed(1).default_quota(Some(quota)).build().unwrap());
             let alice = &engine.intern("alice", 0);
             let mut key = 0;
-            assert_rate(per_second, |now_ms| loop {
-                key += 1;
-                let decision = match source {
-                    Some(source) => engine.track_from(alice, source, key, now_ms),
-                    None => engine.track(alice, key, now_ms),
-                };
-                // The filter takes a few new keys for known ones.
-                if decision != Decision::Known {
-                    return decision == Decision::Admitted;
+            assert_rate(per_second, |now_ms| {
+                loop {
+                    key += 1;
+                    let decision = match source {
+                        Some(source) => engine.track_from(alice, source, key, now_ms),
+                        None => engine.track(alice, key, now_ms),
+                    };
+                    // The filter takes a few new keys for known ones.
+                    if decision != Decision::Known {
+                        return decision == Decision::Admitted;
+                    }
                 }
             });
         }

@@ -1,6 +1,6 @@
 //! What is dropped and when, the limits of memory and principals, and clocks that are wrong.
 
-use super::{admitted, builder, engine, has_place, place, quota, remember, HOUR, PERIOD};
+use super::{HOUR, PERIOD, admitted, builder, engine, has_place, place, quota, remember};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::thread;
 use std::time::Duration;
@@ -321,7 +321,7 @@ fn calls_that_only_read_move_no_time() {
     assert_eq!(engine.stats(alice, ahead).tokens, 100.0);
     assert_eq!(engine.wait_ms(alice, 0, ahead), 0);
     assert!(!engine.contains(alice, 0, ahead));
-    assert!(!engine.snapshot(ahead).is_empty());
+    assert_ne!(engine.snapshot(ahead), b"");
     assert!(engine.contains(alice, 0, HOUR));
     assert_eq!(admitted(&engine, alice, 200..400, HOUR), 0);
 }

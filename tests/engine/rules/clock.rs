@@ -1,6 +1,6 @@
 //! Times that come late, and clocks that are wrong. No order of times hands out a token.
 
-use super::{admitted, builder, engine, quota, remember, HOUR};
+use super::{HOUR, admitted, builder, engine, quota, remember};
 use crate::random::Random;
 use tollgate::{Decision, Engine, Limiter, Principal};
 

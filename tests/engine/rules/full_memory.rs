@@ -1,6 +1,6 @@
 //! Key limits at real size, and when the memory is full.
 
-use super::{admitted, builder, engine, HOUR, PERIOD};
+use super::{HOUR, PERIOD, admitted, builder, engine};
 use crate::random::Random;
 use std::collections::HashMap;
 use std::ops::Range;

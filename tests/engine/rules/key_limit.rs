@@ -1,6 +1,6 @@
 //! At most N keys of a principal are active at a time.
 
-use super::{admitted, builder, engine, quota, HOUR, PERIOD};
+use super::{HOUR, PERIOD, admitted, builder, engine, quota};
 use crate::random::Random;
 use std::collections::HashMap;
 use tollgate::{Decision, Engine, Principal, Refusal};

@@ -3,7 +3,7 @@
 //! Keys come alone and in requests, come again and end. The limit is changed, removed and set
 //! again. The host restarts, and another tenant fills the memory.
 
-use super::{builder, engine, HOUR, PERIOD};
+use super::{HOUR, PERIOD, builder, engine};
 use crate::random::Random;
 use std::collections::HashMap;
 use tollgate::{Decision, Engine, Principal, Refusal};

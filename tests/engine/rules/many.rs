@@ -1,7 +1,7 @@
 //! Many keys in one call, and those of a pinned principal, get the answers of one call for each
 //! key.
 
-use super::{builder, engine, quota, HOUR, PERIOD};
+use super::{HOUR, PERIOD, builder, engine, quota};
 use crate::random::Random;
 use tollgate::{ConfigBuilder, Decision, Engine, Limiter, Principal};
 

@@ -1,6 +1,6 @@
 //! What is remembered, for how long, and what the statistics say about it.
 
-use super::{admitted, builder, engine, quota, remember, HOUR, PERIOD};
+use super::{HOUR, PERIOD, admitted, builder, engine, quota, remember};
 use tollgate::{Decision, Touch};
 
 #[test]

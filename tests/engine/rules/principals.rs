@@ -1,6 +1,6 @@
 //! A principal that a host keeps never goes stale, and never reaches another one's keys.
 
-use super::{admitted, builder, engine, has_place, quota, HOUR};
+use super::{HOUR, admitted, builder, engine, has_place, quota};
 use tollgate::{Decision, Engine, Refusal, Touch};
 
 #[test]

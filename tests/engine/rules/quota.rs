@@ -1,6 +1,6 @@
 //! The quota, its changes, and the waits that a throttled caller is told.
 
-use super::{admitted, builder, engine, quota, remember, HOUR};
+use super::{HOUR, admitted, builder, engine, quota, remember};
 use std::collections::HashSet;
 use tollgate::{Decision, Limiter};
 

@@ -1,9 +1,9 @@
 //! Threads that race: an id is admitted once, and sweeps and new quotas lose nothing. `make tsan`
 //! runs these under ThreadSanitizer.
 
-use super::{admitted, builder, engine, most_wrong, place, quota, InStep};
-use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+use super::{InStep, admitted, builder, engine, most_wrong, place, quota};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 use tollgate::{Decision, LayeredBloomFilter, Touch};
 

@@ -1,6 +1,6 @@
 //! A million IDs of one principal, and a million principals.
 
-use super::{admitted, builder, engine, remember, HOUR, PERIOD};
+use super::{HOUR, PERIOD, admitted, builder, engine, remember};
 use tollgate::{Config, Decision, Engine};
 
 const MILLION: u64 = 1_000_000;

@@ -1,7 +1,7 @@
 //! Layers that grow and shrink with the load, the exact set of a small principal, and false
 //! positives that do not grow with size. ../false_positives.rs has them by shape and fill.
 
-use super::{admitted, builder, engine, quota, remember, PERIOD};
+use super::{PERIOD, admitted, builder, engine, quota, remember};
 use tollgate::Decision;
 
 /// 10,000 long-lived producers under a quota of 100 new IDs an hour.

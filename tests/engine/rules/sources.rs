@@ -1,6 +1,6 @@
 //! Sources that share a principal's quota.
 
-use super::{builder, engine, quota, HOUR};
+use super::{HOUR, builder, engine, quota};
 use crate::random::Random;
 use tollgate::{Decision, Engine, Limiter, Principal};
 

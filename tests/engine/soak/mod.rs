@@ -23,10 +23,10 @@ use crate::in_step::InStep;
 use crate::random::Random;
 use oracle::{Cell, Clock, START_MS};
 use std::hash::{BuildHasher, RandomState};
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::time::Instant;
-use tokens::{most_admitted, most_admitted_ever, Change};
+use tokens::{Change, most_admitted, most_admitted_ever};
 use tollgate::{Config, Engine, Limiter, Principal, Quota, Totals};
 use worker::{Tally, Worker};
 
@@ -60,11 +60,7 @@ fn kind_of(principal: usize) -> Kind {
 
 /// Half of each kind stays within the exact set of 64.
 fn pool_size(principal: usize) -> u64 {
-    if (principal / 5).is_multiple_of(2) {
-        20
-    } else {
-        300
-    }
+    if (principal / 5).is_multiple_of(2) { 20 } else { 300 }
 }
 
 fn per_window(ids: u64, burst: f64) -> Quota {
@@ -82,11 +78,7 @@ fn first_quota() -> Quota {
 
 /// Half of the seeds use windowed quotas.
 fn limiter(seed: u64) -> Limiter {
-    if seed.is_multiple_of(2) {
-        Limiter::TokenBucket
-    } else {
-        Limiter::Windowed
-    }
+    if seed.is_multiple_of(2) { Limiter::TokenBucket } else { Limiter::Windowed }
 }
 
 fn may_change(random: &mut Random) -> Quota {
@@ -190,11 +182,7 @@ impl Soak {
     fn hot_principal(&self, step: u64) -> usize {
         let mut random = Random::new(self.seed ^ step);
         let principal = random.below(PRINCIPALS as u64) as usize;
-        if random.below(4) == 0 {
-            principal
-        } else {
-            principal / 5 * 5
-        }
+        if random.below(4) == 0 { principal } else { principal / 5 * 5 }
     }
 
     fn violation(&self, what: String) {

@@ -3,8 +3,8 @@
 use super::oracle::{Cell, Said, Verdict};
 use super::tokens::Change;
 use super::{
-    is_silent, kind_of, may_change, pool_size, Kind, Soak, HOT_SLOTS, LAYER_PERIOD_MS, NAMES, PRINCIPALS,
-    SURE_MS, WINDOW_MS,
+    HOT_SLOTS, Kind, LAYER_PERIOD_MS, NAMES, PRINCIPALS, SURE_MS, Soak, WINDOW_MS, is_silent, kind_of,
+    may_change, pool_size,
 };
 use crate::random::Random;
 use std::collections::HashSet;
@@ -306,7 +306,7 @@ impl<'a> Worker<'a> {
                 self.tally.changes.push((principal, Change { quota: next, before, after, may_start_full }));
             }
             Kind::OnAndOff if principal as u64 % 8 == self.thread => {
-                let quota = Some(next).filter(|_| self.random.below(2) == 0);
+                let quota = (self.random.below(2) == 0).then_some(next);
                 soak.engine.set_quota(&soak.names[principal], quota, before).expect("room for all names");
             }
             Kind::Default if self.thread == 0 => soak.engine.set_default_quota(Some(next), before),

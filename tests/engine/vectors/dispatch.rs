@@ -28,11 +28,7 @@ impl Run {
         while (entries as f64 + 1e-9) * each < permits as f64 && entries < batch {
             entries += 1;
         }
-        if permits <= 0 {
-            0
-        } else {
-            entries
-        }
+        if permits <= 0 { 0 } else { entries }
     }
 
     fn step(&mut self, (messages, entries): (u64, u64), permits: i64, batch: u64) {

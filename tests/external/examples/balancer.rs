@@ -1,7 +1,7 @@
 //! Three gateways behind a real HAProxy, with examples/haproxy/haproxy.cfg.
 
-use super::gateway::{answers, Gateway};
-use crate::program::{root, Running};
+use super::gateway::{Gateway, answers};
+use crate::program::{Running, root};
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::ops::Range;

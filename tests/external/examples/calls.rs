@@ -119,7 +119,9 @@ fn the_cpp_column_is_true() {
     for name in trying.iter().filter(|name| *name != "try_make") {
         assert!(declared.contains(&name["try_".len()..]), "{name} has no form that throws");
     }
-    assert!(lines_between(&header, "\nclass Principal {", "\nprivate:").any(|line| line.contains(" name() ")));
+    assert!(
+        lines_between(&header, "\nclass Principal {", "\nprivate:").any(|line| line.contains(" name() "))
+    );
     declared.insert("name".to_owned());
     assert_column(3, declared, &["adopt", "handle", "release"]);
 }

@@ -1,7 +1,7 @@
 //! examples/README.md shows output as it was printed. Its commands for the first C and C++ programs
 //! work in their order. tests/install/library-page runs each program of docs/library.md.
 
-use crate::program::{printed, program, root, run, rust_program, scratch, Running};
+use crate::program::{Running, printed, program, root, run, rust_program, scratch};
 use std::fs;
 use std::io::{BufRead, BufReader};
 use std::process::Command;

@@ -1,6 +1,6 @@
 //! Runs examples/cpp/load.cpp against examples/cpp/gateway.cpp over real sockets.
 
-use crate::program::{errors, printed, program, run, Running};
+use crate::program::{Running, errors, printed, program, run};
 use std::collections::BTreeMap;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{Shutdown, TcpStream};

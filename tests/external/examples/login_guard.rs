@@ -1,6 +1,6 @@
 //! examples/c/login_guard.c reads a log and answers each login.
 
-use crate::program::{errors, printed, program, root, scratch, Running};
+use crate::program::{Running, errors, printed, program, root, scratch};
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::path::PathBuf;

@@ -1,6 +1,6 @@
 //! Scrapes examples/rust/tenant_metrics.
 
-use crate::program::{run, rust_program, scratch, Running};
+use crate::program::{Running, run, rust_program, scratch};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::TcpStream;

@@ -3,7 +3,7 @@
 #[path = "../../../examples/rust/limit_series/text_format.rs"]
 mod parser;
 
-use parser::{parse, Line};
+use parser::{Line, parse};
 use proptest::collection::btree_map;
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -23,7 +23,7 @@ fn series() -> impl Strategy<Value = Series> {
 }
 
 /// One of the ways to write a sample of the series.
-fn spelling(series: &Series) -> impl Strategy<Value = String> {
+fn spelling(series: &Series) -> impl Strategy<Value = String> + use<> {
     let name = series.name.clone();
     let labels: Vec<_> = series.labels.clone().into_iter().collect();
     let number = r"(1|-0\.5|1\.5E-7|NaN|\+Inf)( -?[0-9]{1,13})?";

@@ -33,7 +33,7 @@ impl Scale {
     }
 
     /// The powers of two within the scale, or fewer if their labels would touch.
-    fn ticks(&self) -> impl Iterator<Item = f64> {
+    fn ticks(&self) -> impl Iterator<Item = f64> + use<> {
         let step = (TICK_DISTANCE / (self.x(2.0) - self.x(1.0))).ceil() as i32;
         let powers = self.lowest.log2().ceil() as i32..=self.highest.log2().floor() as i32;
         powers.filter(move |power| power % step == 0).map(|power| 2_f64.powi(power))

@@ -10,7 +10,9 @@ pub fn describe(rounds: usize, jvm: Option<String>) -> String {
         .map(|fact| fact.unwrap_or_else(|| "unknown".to_owned()));
     let architecture = std::env::consts::ARCH;
     let plural = if rounds == 1 { "" } else { "s" };
-    format!("Measured in {rounds} round{plural} on {cores} cores of {processor} ({architecture}, L3 cache {last_cache}), with Rust {rustc} and {jvm}.")
+    format!(
+        "Measured in {rounds} round{plural} on {cores} cores of {processor} ({architecture}, L3 cache {last_cache}), with Rust {rustc} and {jvm}."
+    )
 }
 
 fn read(path: &str) -> Option<String> {

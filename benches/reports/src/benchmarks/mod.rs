@@ -11,10 +11,10 @@ mod results;
 mod rows;
 mod tenants;
 
-use ratio::{least, Ratio};
+use ratio::{Ratio, least};
 use results::Results;
-use rows::{Row, Target, ON_PAGE, OTHERS};
-use serde_json::{json, Value};
+use rows::{ON_PAGE, OTHERS, Row, Target};
+use serde_json::{Value, json};
 use std::path::Path;
 use tollgate_cli::output;
 use tollgate_cli::report::Table;

@@ -1,9 +1,9 @@
 //! The limiter's calls, for small and large tenants, alone and beside idle threads. The page shows
 //! them in one table, with a column for each of these four cases.
 
-use super::results::{Results, Source};
-use super::rows::{Row, Target, DASHMAP};
 use super::Measured;
+use super::results::{Results, Source};
+use super::rows::{DASHMAP, Row, Target};
 use tollgate_cli::report::Table;
 
 /// Each column's comparison in benches/simple, and its heading.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::{Answer, Found, Measured, PartitionRow, PrincipalRow, Read, QUOTA_RISK};
+use super::{Answer, Found, Measured, PartitionRow, PrincipalRow, QUOTA_RISK, Read};
 use crate::advise::quota::Recommendation;
 use crate::advise::times::HOUR_MS;
 use crate::report::{Report, Table};

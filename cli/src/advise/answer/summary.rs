@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use super::{Answer, QUOTA_RISK};
+use crate::advise::STATUS;
 use crate::advise::forecast::{Forecast, TopTopic};
 use crate::advise::quota::Leak;
 use crate::advise::times::HOUR_MS;
-use crate::advise::STATUS;
-use crate::budget::{cleaner_fits, disk_text, switched_off, Budget, Outlook, Step, ONLY_PACKS};
+use crate::budget::{Budget, ONLY_PACKS, Outlook, Step, cleaner_fits, disk_text, switched_off};
 use crate::report::Report;
 use crate::text::{about, count, heap_size, number, share, thousands, time};
 
@@ -15,16 +15,11 @@ use crate::text::{about, count, heap_size, number, share, thousands, time};
 const MOST_LEAKS: usize = 3;
 const TOO_SHORT: &str = "The log is shorter than an hour, or ends in a surge, so the times below are rough. \
     If you can, run this command again in an hour.";
-const GROWING_IDS: &str =
-    "Transactional IDs keep growing. Let their client reuse them. Flink can do that with \
+const GROWING_IDS: &str = "Transactional IDs keep growing. Let their client reuse them. Flink can do that with \
     POOLING, if its sink lists its topics (docs/clients.md).";
 
 fn when(in_ms: u64) -> String {
-    if in_ms == 0 {
-        "already".to_owned()
-    } else {
-        format!("in about {}", about(in_ms))
-    }
+    if in_ms == 0 { "already".to_owned() } else { format!("in about {}", about(in_ms)) }
 }
 
 impl Answer {

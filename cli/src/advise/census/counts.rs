@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use serde::Serialize;
 
 use super::hours::{Hours, PerHour};
-use crate::advise::scan::producers::{Producer, PAUSE_S};
+use crate::advise::scan::producers::{PAUSE_S, Producer};
 use crate::size::entry_bytes;
 use crate::text::share;
 

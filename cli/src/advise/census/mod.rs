@@ -10,8 +10,8 @@ use self::counts::{Counts, Summary};
 use self::period::Period;
 use crate::advise::input::broker::Broker;
 use crate::advise::input::principals::Principals;
-use crate::advise::scan::producers::Producer;
 use crate::advise::scan::Scan;
+use crate::advise::scan::producers::Producer;
 use crate::text::time;
 
 pub struct Census<'a> {

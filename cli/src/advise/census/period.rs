@@ -50,10 +50,10 @@ impl Span {
 /// Drops a lone use at either end that would more than double the span. `uses` must be sorted.
 fn without_outliers(mut uses: &[(u32, u32)]) -> &[(u32, u32)] {
     let end_s = |uses: &[(u32, u32)]| uses.iter().map(|it| it.1).max().unwrap_or(0);
-    if let [first, second, ..] = uses {
-        if second.0.saturating_sub(first.1) > end_s(uses) - second.0 + (first.1 - first.0) {
-            uses = &uses[1..];
-        }
+    if let [first, second, ..] = uses
+        && second.0.saturating_sub(first.1) > end_s(uses) - second.0 + (first.1 - first.0)
+    {
+        uses = &uses[1..];
     }
     if let [others @ .., last] = uses {
         let others_s = others.first().map_or(u32::MAX, |first| end_s(others) - first.0);

@@ -1,7 +1,7 @@
 //! How one kind of state grows on a broker without the agent, if new state keeps its pace and old
 //! state expires. Milliseconds count from the end of the log, and seconds from 1970.
 
-use super::pace::{Pace, DAY_S, SAMPLE_S};
+use super::pace::{DAY_S, Pace, SAMPLE_S};
 use crate::advise::scan::history::History;
 
 const HOUR_S: i64 = 3_600;

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use self::growth::{first_time, inflow, Growth};
+use self::growth::{Growth, first_time, inflow};
 use self::past::{Level, Past};
 use crate::advise::census::Census;
 use crate::advise::restart::id_room::size_in;
@@ -66,11 +66,7 @@ pub enum TopTopic {
 
 impl TopTopic {
     pub fn of(topic: &str, own: u64, all: u64) -> Self {
-        if own * 4 >= all {
-            Self::Named(topic.to_owned())
-        } else {
-            Self::Spread
-        }
+        if own * 4 >= all { Self::Named(topic.to_owned()) } else { Self::Spread }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::server_properties::{has_placeholder, split_list, ServerProperties, EXPIRATION};
+use super::server_properties::{EXPIRATION, ServerProperties, has_placeholder, split_list};
 use crate::advise::STATUS;
 use crate::budget::Settings;
 use crate::kafka_log::LogDirectory;
@@ -52,10 +52,10 @@ impl Broker {
             [file] => ServerProperties::read(file)?,
             [first, second, ..] => {
                 return Err(format!(
-                "{} and {} are both files: give the log directories of one broker, or its server.properties",
-                first.display(),
-                second.display()
-            ))
+                    "{} and {} are both files: give the log directories of one broker, or its server.properties",
+                    first.display(),
+                    second.display()
+                ));
             }
         };
         let directories = match files.first() {

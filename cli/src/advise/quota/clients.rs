@@ -6,8 +6,8 @@ use jiff::Timestamp;
 
 use super::habits::{is_leak, is_leaked, is_steady};
 use super::need::Need;
-use crate::advise::census::counts::Counts;
 use crate::advise::census::Census;
+use crate::advise::census::counts::Counts;
 use crate::advise::scan::producers::Producer;
 
 /// Some of the producers of a topic.

@@ -4,7 +4,7 @@ use std::ops::Add;
 
 use crate::advise::census::hours::Hours;
 use crate::advise::scan::producers::Producer;
-use crate::advise::times::{interpret, seconds, HOUR_S};
+use crate::advise::times::{HOUR_S, interpret, seconds};
 
 #[derive(Clone, Copy, Default)]
 pub struct Need {

@@ -1,10 +1,10 @@
 //! Says why a quota is recommended, and what was assumed for it.
 
 use super::clients::{Application, Clients};
-use crate::advise::census::period::Period;
 use crate::advise::census::Census;
+use crate::advise::census::period::Period;
 use crate::advise::forecast::Forecast;
-use crate::budget::{switched_off, ONLY_PACKS};
+use crate::budget::{ONLY_PACKS, switched_off};
 use crate::text::{count, duration, number, thousands};
 
 /// Topics of each kind that get a reason of their own. The others are counted.

@@ -4,7 +4,7 @@
 
 use crate::advise::scan::coordinator::Coordinator;
 use crate::advise::scan::on_disk::heap_bytes;
-use crate::budget::{spare_bytes, Budget, Settings, WIDE_POINTERS_FROM};
+use crate::budget::{Budget, Settings, WIDE_POINTERS_FROM, spare_bytes};
 
 pub const MIB: u64 = 1 << 20;
 /// The search for a heap ends here, far above any real one.
@@ -37,11 +37,7 @@ pub fn least_heap(too_small: u64, fits: impl Fn(u64) -> bool) -> u64 {
 
 /// The size in this heap of what takes `bytes` with compressed pointers.
 pub fn size_in(heap: u64, bytes: u64) -> u64 {
-    if heap >= WIDE_POINTERS_FROM {
-        bytes + bytes / 5
-    } else {
-        bytes
-    }
+    if heap >= WIDE_POINTERS_FROM { bytes + bytes / 5 } else { bytes }
 }
 
 /// The most that the IDs take while they load.

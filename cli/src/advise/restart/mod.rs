@@ -11,13 +11,13 @@ mod transactional_ids;
 
 use serde::Serialize;
 
-use self::id_room::{least_heap, IdRoom};
+use self::id_room::{IdRoom, least_heap};
 use self::removal::Removal;
 use self::transactional_ids::TransactionalIds;
 use crate::advise::input::broker::Broker;
 use crate::advise::scan::coordinator::Coordinator;
-use crate::advise::scan::on_disk::{heap_bytes, OnDisk};
-use crate::budget::{cleaner_fits, switched_off, Budget};
+use crate::advise::scan::on_disk::{OnDisk, heap_bytes};
+use crate::budget::{Budget, cleaner_fits, switched_off};
 use crate::report::{Report, Table};
 use crate::text::{count, duration, heap_size, thousands, time};
 

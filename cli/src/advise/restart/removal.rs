@@ -37,7 +37,9 @@ impl Removal {
                  the timestamps of the records, which the clients choose.",
                 duration(idle_ms / 1_000 * 1_000)
             ),
-            None if self.has_gaps => "The tool found no producer that removing the agent would forget.".to_owned(),
+            None if self.has_gaps => {
+                "The tool found no producer that removing the agent would forget.".to_owned()
+            }
             None => "Removing the agent would forget no producer.".to_owned(),
         };
         if self.has_gaps {

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::id_room::{peak_bytes, size_in, Fit, MIB};
+use super::id_room::{Fit, MIB, peak_bytes, size_in};
 use crate::advise::scan::coordinator::{Amount, Coordinator};
 use crate::report::Report;
 use crate::text::{count, duration, heap_size, thousands};

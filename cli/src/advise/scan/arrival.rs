@@ -8,7 +8,7 @@ use std::time::SystemTime;
 
 use jiff::Timestamp;
 
-use crate::advise::times::{interpret, OddTime, HOUR_MS};
+use crate::advise::times::{HOUR_MS, OddTime, interpret};
 use crate::kafka_log::{File, Item, Segment};
 
 /// If two times are further apart, one is probably that of a copy.

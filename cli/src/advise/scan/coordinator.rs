@@ -12,7 +12,7 @@ use super::history::History;
 use super::id_table::IdTable;
 use super::reading::Options;
 use crate::advise::input::broker::Broker;
-use crate::advise::times::{seconds, HOUR_S};
+use crate::advise::times::{HOUR_S, seconds};
 use crate::kafka_log::records::{self, Fault, Record};
 use crate::kafka_log::transaction_log::{self, Change, Transaction};
 use crate::kafka_log::{BatchHeader, Finding, FindingKind, Item, LogDirectory, PartitionFiles, Segment};

@@ -3,8 +3,8 @@
 //! The entries of a partition are those of its newest snapshot, changed by the batches after it. An
 //! entry expires by the timestamp of its last batch, however wrong that is.
 
-use crate::kafka_log::producer_snapshot::ProducerEntry;
 use crate::kafka_log::BatchHeader;
+use crate::kafka_log::producer_snapshot::ProducerEntry;
 
 /// The time from which the broker counts the expiration. Of two entries, the greater stays longer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

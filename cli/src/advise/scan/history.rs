@@ -2,7 +2,7 @@
 
 use super::producers::Producer;
 use super::series::Series;
-use crate::advise::times::{seconds, HOUR_S};
+use crate::advise::times::{HOUR_S, seconds};
 use crate::size::entry_bytes;
 use crate::text::EARLIEST_PLAUSIBLE_MS;
 

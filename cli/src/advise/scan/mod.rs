@@ -12,8 +12,8 @@ pub mod producers;
 pub mod reading;
 mod series;
 
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::Mutex;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::thread;
 
 use jiff::Timestamp;
@@ -24,7 +24,7 @@ use self::history::History;
 use self::on_disk::OnDisk;
 use self::producers::{Memory, Producers};
 use self::reading::{Options, Partition, Reading};
-use crate::advise::times::{seconds, OddTimes};
+use crate::advise::times::{OddTimes, seconds};
 use crate::kafka_log::{LogDirectory, PartitionFiles};
 
 pub struct Scan {

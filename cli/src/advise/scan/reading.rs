@@ -13,9 +13,9 @@ use super::findings::Findings;
 use super::producers::{Memory, Producers};
 use crate::advise::census::counts::{Counts, LastUses, Summary};
 use crate::advise::census::period::Span;
-use crate::advise::times::{interpret, seconds, OddTime, HOUR_MS};
+use crate::advise::times::{HOUR_MS, OddTime, interpret, seconds};
 use crate::kafka_log::producer_snapshot::{self, Marker, ProducerEntry};
-use crate::kafka_log::{packed, BatchHeader, File, Finding, FindingKind, Item, PartitionFiles, Segment};
+use crate::kafka_log::{BatchHeader, File, Finding, FindingKind, Item, PartitionFiles, Segment, packed};
 
 /// Where transactions write the offsets of consumers. A batch there always has the sequence number
 /// 0, so it does not show the age of a producer ID.

@@ -6,12 +6,12 @@ use std::collections::BinaryHeap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use super::block::{Row, Version};
-use super::file::{unreadable, Identity, PackedFile};
 use super::EXTENSION;
+use super::block::{Row, Version};
+use super::file::{Identity, PackedFile, unreadable};
+use crate::kafka_log::FindingKind;
 use crate::kafka_log::producer_snapshot::{Fault, ProducerEntry};
 use crate::kafka_log::source::Source;
-use crate::kafka_log::FindingKind;
 
 /// What is wrong, and with which file.
 pub(super) struct Broken {
@@ -40,11 +40,7 @@ impl<S: Source> Link<S> {
 pub(super) fn open_regular(path: &Path) -> Result<fs::File, Fault> {
     let opened = fs::metadata(path).and_then(|it| {
         // Opening a pipe would wait forever.
-        if it.is_file() {
-            fs::File::open(path)
-        } else {
-            Err(io::Error::other("it is not a regular file"))
-        }
+        if it.is_file() { fs::File::open(path) } else { Err(io::Error::other("it is not a regular file")) }
     });
     opened.map_err(|e| match e.kind() {
         io::ErrorKind::NotFound => {

@@ -12,10 +12,10 @@ use std::io;
 use std::ops::Range;
 
 use super::block::{self, Row, Version};
+use crate::kafka_log::FindingKind;
 use crate::kafka_log::batch::field;
 use crate::kafka_log::producer_snapshot::Fault;
 use crate::kafka_log::source::{Buffered, Source};
-use crate::kafka_log::FindingKind;
 
 const MAGIC: &[u8] = b"TGPK";
 const VERSION_AT: usize = 4;
@@ -169,10 +169,10 @@ impl<S: Source> PackedFile<S> {
     /// Reads the whole body, and then goes back to its beginning.
     pub fn check(&mut self) -> Result<(), Fault> {
         let Range { start, end } = self.header.body;
-        if let Some(stored) = self.header.body_crc {
-            if self.bytes.crc(start, end - start).map_err(|e| unreadable(&e))? != Some(stored) {
-                return Err(damaged(BODY_CRC_AT as u64, "its checksum is wrong"));
-            }
+        if let Some(stored) = self.header.body_crc
+            && self.bytes.crc(start, end - start).map_err(|e| unreadable(&e))? != Some(stored)
+        {
+            return Err(damaged(BODY_CRC_AT as u64, "its checksum is wrong"));
         }
         let (mut entries, mut last_id) = (0, None);
         loop {

@@ -1,7 +1,7 @@
 //! Kinds of applications, and the batches that they write in a day.
 
 use super::batch::Batch;
-use super::broker::{batch, LogDir, CONTROL, TRANSACTIONAL};
+use super::broker::{CONTROL, LogDir, TRANSACTIONAL, batch};
 
 pub const START_MS: i64 = 1_700_000_000_000;
 pub const HOUR_S: i64 = 3_600;

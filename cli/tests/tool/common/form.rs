@@ -55,11 +55,7 @@ impl Form {
     pub fn save(&self, header: &[&str], rows: impl Iterator<Item = Vec<String>>) -> Vec<u8> {
         let name = |name: &&str| {
             let name = name.replace('_', if self.has("words") { " " } else { "_" });
-            if self.has("capitals") {
-                name.to_uppercase()
-            } else {
-                name
-            }
+            if self.has("capitals") { name.to_uppercase() } else { name }
         };
         let mut rows: Vec<Vec<String>> =
             [header.iter().map(name).collect()].into_iter().chain(rows).collect();
@@ -87,11 +83,7 @@ impl Form {
         let cell = |cell: &String| {
             let is_quoted = self.has("quotes") || cell.contains(self.layout) || cell.contains(['"', '\n']);
             let cell = if is_quoted { format!("\"{}\"", cell.replace('"', "\"\"")) } else { cell.clone() };
-            if self.has("spaces") {
-                format!(" {cell} ")
-            } else {
-                cell
-            }
+            if self.has("spaces") { format!(" {cell} ") } else { cell }
         };
         let above = [("sep", "sep=,"), ("title", "[Export] of 5\" disks,,\nCreated,2026-01-02\n,,")];
         let mut lines: Vec<_> =
@@ -119,11 +111,7 @@ impl Form {
             values = vec![Value::Array(values)];
         }
         let print = |value: &Value| {
-            if self.layout.starts_with("indented") {
-                format!("{value:#}")
-            } else {
-                value.to_string()
-            }
+            if self.layout.starts_with("indented") { format!("{value:#}") } else { value.to_string() }
         };
         values.iter().map(print).collect::<Vec<_>>().join("\n")
     }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use tollgate_cli::kafka_log::producer_snapshot::Marker;
 
-use super::broker::{snapshot, LogDir};
+use super::broker::{LogDir, snapshot};
 
 #[derive(Clone, Copy, Debug)]
 pub struct PackedBatch {

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 
-use ruzstd::encoding::{compress_to_vec, CompressionLevel};
+use ruzstd::encoding::{CompressionLevel, compress_to_vec};
 
 use super::batch::Batch;
 

@@ -14,10 +14,10 @@
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`table`](crate::engine::keys::table#terms).
 
-use super::{page, periods, Table};
+use super::{Table, page, periods};
 use crate::engine::keys::exact_set::EXACT_SET_CAPACITY;
 use crate::memory::{Budget, Reservation};
-use crate::ring::{Window, WORDS};
+use crate::ring::{WORDS, Window};
 use crate::sync::Arc;
 
 /// The number of live keys at which a rebuild splits a page, if the capacity has enough bytes.

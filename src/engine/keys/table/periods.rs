@@ -16,7 +16,7 @@
 //! Terms are defined in [`engine`](crate::engine#terms),
 //! [`table`](crate::engine::keys::table#terms) and [`principal`](crate::engine::principal#terms).
 
-use crate::ring::{vector, Cohort, Window};
+use crate::ring::{Cohort, Window, vector};
 use crate::sync::AtomicU64;
 use crate::sync::Ordering::{Relaxed, Release};
 use std::ops::Range;

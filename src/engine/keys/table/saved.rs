@@ -12,11 +12,11 @@
 //! Terms are defined in [`engine`](crate::engine#terms) and
 //! [`table`](crate::engine::keys::table#terms).
 
-use super::capacity::{bytes_beyond_prepaid, Capacity, Resize};
-use super::page::{self, Entry, Page, FINGERPRINTS, FINGERPRINT_BITS, MAX_BUCKETS};
+use super::Table;
+use super::capacity::{Capacity, Resize, bytes_beyond_prepaid};
+use super::page::{self, Entry, FINGERPRINT_BITS, FINGERPRINTS, MAX_BUCKETS, Page};
 use super::periods::{Counts, Grid};
 use super::tree::Pages;
-use super::Table;
 use crate::config::MAX_MEMORY_BYTES;
 use crate::engine::keys::exact_set::EXACT_SET_CAPACITY;
 use crate::ring::Window;
