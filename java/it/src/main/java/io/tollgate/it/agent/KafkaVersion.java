@@ -82,7 +82,7 @@ public record KafkaVersion(String version, String generation, boolean zooKeeper,
     }
 
     private static KafkaVersion parse(String[] columns) {
-        int jdk = columns[3].equals("own") ? Jdks.OWN : Integer.parseInt(columns[3]);
+        int jdk = Integer.parseInt(columns[3]);
         return new KafkaVersion(columns[0], columns[1], columns[2].equals("zookeeper"), jdk, columns[4]);
     }
 

@@ -15,7 +15,7 @@ public final class BrokerBuilder {
 
     final String name;
     String version = NEWEST;
-    Path java = Path.of(System.getProperty("java.home"));
+    private Path java;
     int heapMb = 512;
     String clusterId = Uuid.randomUuid().toString();
     int controllerPort;
@@ -42,7 +42,7 @@ public final class BrokerBuilder {
         return this;
     }
 
-    /** @param home of the JDK that runs the broker; default: the JDK that runs this */
+    /** @param home of the JDK that runs the broker; default: the one that kafka-versions.txt names */
     public BrokerBuilder java(Path home) {
         this.java = home;
         return this;
@@ -163,6 +163,10 @@ public final class BrokerBuilder {
         this.tls = tls;
         properties.putAll(tls.brokerSettings());
         return this;
+    }
+
+    Path java() {
+        return java == null ? VersionTable.java(version) : java;
     }
 
     boolean isController() {

@@ -90,7 +90,7 @@ public final class BrokerProcess implements AutoCloseable {
         List<String> command = new ArrayList<>(settings.launcher);
         command.addAll(java(settings.heapMb));
         if (!settings.asInProduction) {
-            command.addAll(QuickStart.options(settings.java, settings.version));
+            command.addAll(QuickStart.options(settings.java(), settings.version));
             // The agent asserts that it holds Kafka's locks.
             command.add("-ea:io.tollgate...");
         }
@@ -138,7 +138,7 @@ public final class BrokerProcess implements AutoCloseable {
 
     private List<String> java(int heapMb) {
         return List.of(
-                settings.java.resolve("bin/java").toString(),
+                settings.java().resolve("bin/java").toString(),
                 "-Xmx" + heapMb + "m",
                 "-Dlog4j2.configurationFile=" + home.resolve("log4j2.properties"),
                 "-cp",
@@ -180,8 +180,8 @@ public final class BrokerProcess implements AutoCloseable {
                         "clientPortAddress=127.0.0.1",
                         "admin.enableServer=false"));
         List<String> command = new ArrayList<>(
-                List.of(settings.java.resolve("bin/java").toString(), "-Xmx64m", "-Dlog4j2.level=ERROR"));
-        command.addAll(QuickStart.options(settings.java, settings.version));
+                List.of(settings.java().resolve("bin/java").toString(), "-Xmx64m", "-Dlog4j2.level=ERROR"));
+        command.addAll(QuickStart.options(settings.java(), settings.version));
         command.addAll(List.of(
                 "-cp",
                 BuildTree.brokerClassPath(settings.version),

@@ -20,8 +20,8 @@ public final class KafkaTool {
      */
     public static List<String> command(String kafkaVersion, String oldClass, String... jvmOptions)
             throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of(Path.of(System.getProperty("java.home"), "bin/java").toString(), "-Xmx256m",
-                "-Dlog4j2.level=ERROR"));
+        List<String> command = new ArrayList<>(List.of(
+                VersionTable.java(kafkaVersion).resolve("bin/java").toString(), "-Xmx256m", "-Dlog4j2.level=ERROR"));
         command.addAll(QuickStart.options(kafkaVersion));
         command.addAll(List.of(jvmOptions));
         command.addAll(List.of("-cp", BuildTree.brokerClassPath(kafkaVersion), mainClass(kafkaVersion, oldClass)));

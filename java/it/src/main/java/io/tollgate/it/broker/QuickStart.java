@@ -11,22 +11,23 @@ import java.util.List;
  * run. It loads the broker's classes from an archive (class data sharing).
  */
 public final class QuickStart {
-    private static final Path OWN_JAVA = Path.of(System.getProperty("java.home"));
     private static final String FIRST_COMPILER_ONLY = "-XX:TieredStopAtLevel=1";
 
     private QuickStart() {}
 
     /**
-     * Returns the options for one of Kafka's tools, on the JDK that runs this. A tool uses the
+     * Returns the options for one of Kafka's tools, on the version's own JDK. A tool uses the
      * class archive only if it exists already, because writing it takes longer than a tool saves.
      */
     public static List<String> options(String kafkaVersion) throws IOException, InterruptedException {
-        return Files.exists(archivePath(kafkaVersion)) ? options(OWN_JAVA, kafkaVersion) : List.of(FIRST_COMPILER_ONLY);
+        return Files.exists(archivePath(kafkaVersion))
+                ? options(VersionTable.java(kafkaVersion), kafkaVersion)
+                : List.of(FIRST_COMPILER_ONLY);
     }
 
     /** Other JDKs get no archive, because an archive fits only the JDK that wrote it. */
     static List<String> options(Path java, String kafkaVersion) throws IOException, InterruptedException {
-        return java.equals(OWN_JAVA)
+        return java.equals(VersionTable.java(kafkaVersion))
                 ? List.of(FIRST_COMPILER_ONLY, "-XX:SharedArchiveFile=" + archive(kafkaVersion))
                 : List.of(FIRST_COMPILER_ONLY);
     }
@@ -56,8 +57,11 @@ public final class QuickStart {
         return archive;
     }
 
-    private static Path archivePath(String kafkaVersion) {
-        return BuildTree.itTarget().resolve("broker-" + kafkaVersion + "/classes-" + Runtime.version() + ".jsa");
+    private static Path archivePath(String kafkaVersion) throws IOException {
+        int build = Files.readString(VersionTable.java(kafkaVersion).resolve("release"))
+                .hashCode();
+        return BuildTree.itTarget()
+                .resolve("broker-" + kafkaVersion + "/classes-" + Integer.toHexString(build) + ".jsa");
     }
 
     private static boolean isNewer(Path one, Path other) {

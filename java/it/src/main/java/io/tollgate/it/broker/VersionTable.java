@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
 
 /** Reads kafka-versions.txt, which lists the brokers that tests run. */
 public final class VersionTable {
     private static final int VERSION = 0;
+    private static final int JDK = 3;
     private static final int LEVEL = 4;
 
     private VersionTable() {}
@@ -24,6 +26,16 @@ public final class VersionTable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Returns the home of the JDK that runs a version by default: that of the first row of its minor version. */
+    static Path java(String version) {
+        String minor = version.substring(0, version.lastIndexOf('.') + 1);
+        return Jdks.home(rows().stream()
+                .filter(row -> row[VERSION].startsWith(minor))
+                .map(row -> Integer.parseInt(row[JDK]))
+                .findFirst()
+                .orElse(Jdks.OWN));
     }
 
     static String newest() {
