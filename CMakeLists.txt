@@ -3,7 +3,7 @@
 #
 # Cargo builds both, always optimised, into CMake's own folder. Rust's target follows CMake's
 # compiler. The environment variable CARGO_BUILD_TARGET names another one.
-cmake_minimum_required(VERSION 3.16...3.31)
+cmake_minimum_required(VERSION 4.4)
 project(Tollgate LANGUAGES C)
 
 if(TARGET Tollgate::tollgate)

@@ -29,7 +29,7 @@ $(OUT)/login_guard: c/login_guard.c c/log_line.c c/log_line.h
 
 $(C_PROGRAMS): $(LIBRARY)
 	@mkdir -p $(OUT)
-	$(CC) -std=c11 $(WARNINGS) $(CFLAGS) $(TOLLGATE_CFLAGS) -o $@ $(filter %.c,$^) $(TOLLGATE_LIBS)
+	$(CC) -std=c23 $(WARNINGS) $(CFLAGS) $(TOLLGATE_CFLAGS) -o $@ $(filter %.c,$^) $(TOLLGATE_LIBS)
 
 $(OUT)/login: cpp/login.cpp
 $(OUT)/series-cpp: cpp/series.cpp
@@ -39,4 +39,4 @@ $(OUT)/load: cpp/load.cpp cpp/socket.hpp
 
 $(CXX_PROGRAMS): $(LIBRARY) ../include/tollgate.hpp
 	@mkdir -p $(OUT)
-	$(CXX) -std=c++17 $(WARNINGS) $(CXXFLAGS) $(TOLLGATE_CFLAGS) -o $@ $(filter %.cpp,$^) $(TOLLGATE_LIBS) -lpthread
+	$(CXX) -std=c++23 $(WARNINGS) $(CXXFLAGS) $(TOLLGATE_CFLAGS) -o $@ $(filter %.cpp,$^) $(TOLLGATE_LIBS) -lpthread

@@ -1,6 +1,6 @@
 # The tests of the C and C++ interfaces, for one compiler and at most one sanitizer. tests/c/run
 # builds the library, and runs each combination.
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(TollgateTests C CXX)
 enable_testing()
 
@@ -68,19 +68,20 @@ endif()
 include(c/headers.cmake)
 
 if(CMAKE_C_COMPILER_ID STREQUAL Clang)
-  tested(smoke c11 ${smoke})
-  vectors(c-vectors c11 c/vectors.c)
-  tested(suite-without-exceptions c++20 ${suite})
+  tested(smoke c23 ${smoke})
+  vectors(c-vectors c23 c/vectors.c)
+  tested(suite-without-exceptions c++23 ${suite})
   target_compile_options(suite-without-exceptions PRIVATE -fno-exceptions -DTOLLGATE_TEST_WITHOUT)
   return()
 endif()
 
+# The headers serve programs in C99 and C++17, so these two stay at those standards.
 tested(smoke c99 ${smoke})
-tested(fork c11 c/fork.c)
-tested(no-memory gnu11 c/no_memory.c)
 tested(suite c++17 ${suite})
-tested(threads c++17 cpp/threads.cpp)
-tested(allocations c++17 cpp/allocations.cpp)
+tested(fork c23 c/fork.c)
+tested(no-memory gnu23 c/no_memory.c)
+tested(threads c++23 cpp/threads.cpp)
+tested(allocations c++23 cpp/allocations.cpp)
 foreach(name dynamic_section exports_what_is_declared cpp_calls_each_function python_reads_a_decision
     links_beside_another_rust_library)
   add_test(NAME ${name} COMMAND ${check} ${name})
@@ -88,14 +89,14 @@ endforeach()
 add_test(NAME install COMMAND ${root}/tests/install/run $<IF:$<BOOL:${ALL}>,all,gcc>)
 
 add_executable(unload c/unload.c)
-target_compile_options(unload PRIVATE -std=gnu11 -Wno-pedantic)
+target_compile_options(unload PRIVATE -std=gnu23 -Wno-pedantic)
 target_link_libraries(unload dl)
 add_test(NAME unload COMMAND ${check} passes $<TARGET_FILE:unload> ${shared})
 add_test(NAME unload-with-old-glibc COMMAND ${check} unloads_as_with_old_glibc $<TARGET_FILE:unload>)
 
 add_library(small-stack-calls OBJECT c/small_stack.c)
-target_compile_options(small-stack-calls PRIVATE -std=gnu11 -O1)
-tested(small-stack gnu11 $<TARGET_OBJECTS:small-stack-calls>)
+target_compile_options(small-stack-calls PRIVATE -std=gnu23 -O1)
+tested(small-stack gnu23 $<TARGET_OBJECTS:small-stack-calls>)
 # A program looks for the shared library under its soname.
 file(STRINGS ${root}/include/tollgate.h abi REGEX "^#define TOLLGATE_ABI_VERSION ")
 string(REGEX REPLACE ".* " libtollgate.so. soname ${abi})
@@ -106,9 +107,9 @@ add_test(NAME small-stack-shared COMMAND ${check} passes $<TARGET_FILE:small-sta
 add_test(NAME small-stack-calls-each-function COMMAND ${check} calls_each_function $<TARGET_FILE:small-stack-shared>)
 
 if(ALL)
-  vectors(c-vectors c99 c/vectors.c)
-  vectors(cpp-vectors c++17 cpp/vectors.cpp)
-  program(misuse c++17 cpp/misuse.cpp)
+  vectors(c-vectors c23 c/vectors.c)
+  vectors(cpp-vectors c++23 cpp/vectors.cpp)
+  program(misuse c++23 cpp/misuse.cpp)
   # Valgrind runs one thread at a time. Without --fair-sched, a busy thread can starve the others.
   set(valgrind valgrind -q --error-exitcode=66 --suppressions=${root}/tests/cpp/valgrind.supp --leak-check=full
     --fair-sched=yes --errors-for-leak-kinds=definite,indirect,possible)

@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.13)
+cmake_minimum_required(VERSION 4.4)
 project(login LANGUAGES C CXX)
 find_package(Tollgate 0.2 REQUIRED)
 add_executable(login login.c)

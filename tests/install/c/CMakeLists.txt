@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(consumer C) # works without a C++ compiler
 
 # VERSION is the version to ask for. If it is empty, any version will do.
