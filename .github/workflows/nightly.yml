@@ -24,7 +24,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       # The sanitizers need unstable flags, which a new Rust may change.
-      - run: rustup default 1.95.0
+      - run: rustup default 1.100.1
       # libFuzzer is written in C++, and weaken.py in Python.
       - run: sudo apt-get update -qq && sudo apt-get install -y g++ python3
       - run: make ${{ matrix.target }}
@@ -45,8 +45,8 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
-      # With it, scripts/jdk installs the JDK 25 that Fray needs.
+          java-version: 25
+      # With it, scripts/jdk installs the JDKs that the tests lack.
       - uses: mamba-org/setup-micromamba@v3
       - run: rustup update --no-self-update stable
       - run: make test-planted-faults
@@ -63,7 +63,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: rustup update --no-self-update stable
       - run: make ${{ matrix.target }}
 
@@ -87,7 +87,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: rustup update --no-self-update stable
       - run: rustup component add llvm-tools
       - run: cargo install --locked --version 0.8.5 cargo-llvm-cov
@@ -109,7 +109,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - uses: actions/setup-go@v6
         with:
           go-version: stable

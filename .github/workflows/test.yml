@@ -25,10 +25,10 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - uses: mamba-org/setup-micromamba@v3
       # A new Rust brings new lints, which must not fail a commit that has nothing to do with them.
-      - run: rustup default 1.95.0 && rustup component add clippy rustfmt
+      - run: rustup default 1.100.1 && rustup component add clippy rustfmt
       - run: .ci/run
       - uses: actions/upload-artifact@v6
         if: failure()
@@ -51,7 +51,7 @@ jobs:
       - uses: actions/setup-java@v5
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
       - run: scripts/maven package -DskipTests -am -pl kafka -P dependencies
 
   engine-on-macos:
