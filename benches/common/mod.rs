@@ -207,12 +207,9 @@ pub fn xxh3(id: u64) -> u64 {
     xxhash_rust::xxh3::xxh3_64_with_seed(&id.to_le_bytes(), 42)
 }
 
-/// Where cargo builds: CARGO_TARGET_DIR, or three levels above this program.
+/// The directory that cargo builds into.
 pub fn target_dir() -> PathBuf {
-    match std::env::var_os("CARGO_TARGET_DIR") {
-        Some(dir) => dir.into(),
-        None => std::env::current_exe().unwrap().ancestors().nth(3).unwrap().to_owned(),
-    }
+    PathBuf::from(env!("CARGO_TARGET_TMPDIR")).parent().unwrap().to_owned()
 }
 
 /// Writes the results of a benchmark to `target/bench/<name>.json` for the report, and prints them.

@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 use std::sync::{Mutex, OnceLock, PoisonError};
 
+use serde_json::json;
+
 pub fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).expect("it is tests/external").to_owned()
 }
@@ -51,17 +53,29 @@ pub fn program(name: &str) -> PathBuf {
     copy.join("programs").join(name)
 }
 
-/// Builds with rustc, because `cargo build --example` would first build all libraries of the tests.
+/// Builds a program as a package of its own, because `cargo build --example` would first build all
+/// libraries of the tests.
 pub fn rust_program(name: &str, source: &str) -> PathBuf {
-    let built = library();
-    let program = scratch(name);
-    run(Command::new("rustc")
-        .current_dir(root())
-        .args(["--edition", "2024", source, "-o"])
-        .arg(&program)
-        .arg(format!("--extern=tollgate={}", built.join("libtollgate.rlib").display()))
-        .arg(format!("-Ldependency={}", built.join("deps").display())));
-    program
+    static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
+    let _guard = ONE_AT_A_TIME.lock().unwrap_or_else(PoisonError::into_inner);
+    let package = scratch("rust-programs").join(name);
+    let (crate_path, source_path) = (json!(root()), json!(root().join(source)));
+    let manifest = format!(
+        "package = {{ name = '{name}', edition = '2024' }}\n\
+         bin = [{{ name = '{name}', path = {source_path} }}]\n\
+         dependencies.tollgate.path = {crate_path}\n\
+         profile.dev.debug = false\n\
+         [workspace]\n"
+    );
+    std::fs::create_dir_all(&package).expect("a folder for the package");
+    std::fs::write(package.join("Cargo.toml"), manifest).expect("room for the manifest");
+    std::fs::copy(root().join("Cargo.lock"), package.join("Cargo.lock")).expect("room for the lock file");
+    let target = package.with_file_name("target");
+    run(Command::new(env!("CARGO"))
+        .current_dir(&package)
+        .args(["build", "--quiet", "--offline", "--target-dir"])
+        .arg(&target));
+    target.join("debug").join(name)
 }
 
 /// Runs a command that must succeed.
