@@ -13,6 +13,9 @@ import java.util.List;
 public final class QuickStart {
     private static final String FIRST_COMPILER_ONLY = "-XX:TieredStopAtLevel=1";
 
+    /** Java 25 would print that an agent needs a module which the archive lacks. That does no harm. */
+    private static final String QUIET_ARCHIVE = "-Xlog:cds=off";
+
     private QuickStart() {}
 
     /**
@@ -28,7 +31,7 @@ public final class QuickStart {
     /** Other JDKs get no archive, because an archive fits only the JDK that wrote it. */
     static List<String> options(Path java, String kafkaVersion) throws IOException, InterruptedException {
         return java.equals(VersionTable.java(kafkaVersion))
-                ? List.of(FIRST_COMPILER_ONLY, "-XX:SharedArchiveFile=" + archive(kafkaVersion))
+                ? List.of(FIRST_COMPILER_ONLY, QUIET_ARCHIVE, "-XX:SharedArchiveFile=" + archive(kafkaVersion))
                 : List.of(FIRST_COMPILER_ONLY);
     }
 
