@@ -271,7 +271,7 @@ pub fn run(arguments: &Arguments) -> Result<(), String> {
     }
     let costs = arguments.rate.map(|rate| costs(rate, arguments)).transpose()?;
     let agent = arguments.heap.map(|heap| {
-        let budget = Budget::new(heap, Settings::DEFAULT, 0);
+        let budget = Budget::new(heap, Settings::DEFAULT);
         let verdict = costs.as_ref().map(|costs| costs.verdict(&budget));
         Outlook {
             thresholds: Thresholds::new(budget, arguments.load.partitions),

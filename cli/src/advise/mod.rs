@@ -59,7 +59,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
     let census = Census::new(&scan, &principals, arguments.at_ms()?, &broker)?;
     let budget = arguments.heap.map(|heap| {
         let id_bytes = id_room::size_in(heap, coordinator.all.heap_bytes);
-        Budget::new(heap, broker.budget_settings, id_bytes)
+        Budget::with_ids(heap, broker.budget_settings, id_bytes, coordinator.packed_share())
     });
     let past = Past { entries: &scan.history, ids: &coordinator.history, budget };
     let forecast = Forecast::new(&census, &coordinator, &past);

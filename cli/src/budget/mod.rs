@@ -106,8 +106,11 @@ pub struct Budget {
     /// The most that Kafka's snapshots hold after a clean stop beyond the stock limit, beside open
     /// transactions.
     pub snapshot_entries: u64,
-    /// Pinned state. The thresholds above leave it out, and those below count it.
+    /// Their size without packing. The thresholds above leave them out, and those below count them.
     transactional_id_bytes: u64,
+    /// The part of that size which packing leaves, and which is pinned.
+    #[serde(skip)]
+    packed_id_share: f64,
     /// Entries up to which Kafka's own snapshots are whole, because a stock broker might hold them.
     pub whole_snapshot_entries: u64,
     /// Above so many entries, packed ones move to disk.
@@ -131,14 +134,24 @@ pub enum Step {
 }
 
 impl Budget {
-    pub fn new(broker_heap_bytes: u64, settings: Settings, transactional_id_bytes: u64) -> Self {
+    pub fn new(broker_heap_bytes: u64, settings: Settings) -> Self {
+        Self::with_ids(broker_heap_bytes, settings, 0, 1.0)
+    }
+
+    /// Returns the thresholds beside transactional IDs, which packing shrinks to `packed_id_share`.
+    pub fn with_ids(
+        broker_heap_bytes: u64,
+        settings: Settings,
+        transactional_id_bytes: u64,
+        packed_id_share: f64,
+    ) -> Self {
         let Limits { budget, refusal, ceiling } = Limits::new(broker_heap_bytes, settings);
         let heap_share = settings.heap_share.max(LEAST_SHARE_FOR_SNAPSHOTS);
         let for_snapshots = Limits::new(broker_heap_bytes, Settings { heap_share, ..settings });
         let whole_snapshot_entries =
             whole_snapshot_entries(broker_heap_bytes, settings, transactional_id_bytes);
         let slack_bytes = (budget / SLACK_DIVISOR).max(1);
-        let until_refusal = refusal.saturating_sub(transactional_id_bytes);
+        let until_refusal = refusal.saturating_sub((transactional_id_bytes as f64 * packed_id_share) as u64);
         let packed_part_entries = (budget.min(until_refusal) / 2).max(slack_bytes) / PACKED_ENTRY_BYTES;
         Self {
             broker_heap_bytes,
@@ -151,6 +164,7 @@ impl Budget {
             refusal_entries: indexed_bytes(refusal) / PACKED_ENTRY_BYTES,
             snapshot_entries: for_snapshots.refusal / entry_bytes(broker_heap_bytes),
             transactional_id_bytes,
+            packed_id_share,
             whole_snapshot_entries,
             store_entries: packed_part_entries.max(whole_snapshot_entries),
             packed_bytes_at_refusal: indexed_bytes(until_refusal.max(slack_bytes)),
@@ -160,7 +174,11 @@ impl Budget {
     }
 
     pub fn beside_transactional_ids(self, transactional_id_bytes: u64) -> Self {
-        Self::new(self.broker_heap_bytes, self.settings, transactional_id_bytes)
+        Self::with_ids(self.broker_heap_bytes, self.settings, transactional_id_bytes, self.packed_id_share)
+    }
+
+    fn packed_id_bytes(&self) -> u64 {
+        (self.transactional_id_bytes as f64 * self.packed_id_share) as u64
     }
 
     /// The heap of the store's index. It errs on the large side, as if all entries were on disk.
@@ -215,9 +233,14 @@ impl Budget {
         self.budget_bytes.saturating_sub(self.transactional_id_bytes) / entry_bytes(self.broker_heap_bytes)
     }
 
+    /// Whether the agent packs so many entries, or the transactional IDs beside them.
+    pub fn packs(&self, entries: u64) -> bool {
+        entries > self.unpacked_entries() || self.transactional_id_bytes > self.budget_bytes
+    }
+
     /// Whether pinned state reaches the refusal threshold with so many entries.
     fn is_at_refusal(&self, entries: u64) -> bool {
-        self.transactional_id_bytes + self.pinned_bytes(entries) >= self.refusal_bytes
+        self.packed_id_bytes() + self.pinned_bytes(entries) >= self.refusal_bytes
     }
 
     pub fn refuses_entries(&self, entries: u64) -> bool {
@@ -225,7 +248,7 @@ impl Budget {
     }
 
     pub fn refuses_transactional_ids(&self, entries: u64) -> bool {
-        self.is_at_refusal(entries) && self.transactional_id_bytes >= self.slack_bytes
+        self.is_at_refusal(entries) && self.packed_id_bytes() >= self.slack_bytes
     }
 }
 
@@ -237,7 +260,7 @@ mod tests {
 
     /// It has a budget of 256 MiB, refuses from 512 MiB, and has a stock limit of 976 MiB.
     fn one_gib(transactional_id_mib: u64) -> Budget {
-        Budget::new(1_024 * MIB, Settings::DEFAULT, transactional_id_mib * MIB)
+        Budget::with_ids(1_024 * MIB, Settings::DEFAULT, transactional_id_mib * MIB, 1.0)
     }
 
     #[test]
@@ -248,7 +271,7 @@ mod tests {
             (256, [64, 72, 88]),
             (128, [32, 32, 40]),
         ] {
-            let budget = Budget::new(heap * MIB, Settings::DEFAULT, 0);
+            let budget = Budget::new(heap * MIB, Settings::DEFAULT);
             let bytes = [budget.budget_bytes, budget.refusal_bytes, budget.ceiling_bytes];
             assert_eq!(bytes, thresholds.map(|mib| mib * MIB), "{heap} MiB");
         }
@@ -290,7 +313,7 @@ mod tests {
 
     #[test]
     fn only_open_transactions_and_the_index_limit_a_start() {
-        let budget = Budget::new(128 * MIB, Settings::DEFAULT, 0);
+        let budget = Budget::new(128 * MIB, Settings::DEFAULT);
         assert!(budget.bears(0, 69_905) && !budget.bears(0, 69_906));
         assert!(budget.bears(100_000_000, 0) && !budget.bears(200_000_000, 0));
         assert_eq!(budget.start_bytes(100_000_000, 10), 32 * MIB + 23_437_500 + 6_000);

@@ -104,9 +104,10 @@ impl Thresholds {
         }
         if budget.transactional_id_bytes > 0 && self.switched_off_by.is_none() {
             report.paragraph(format!(
-                "Transactional IDs take {}, and cannot leave the heap. So the agent can pack earlier than the \
-                 table says.",
-                heap_size(budget.transactional_id_bytes as f64)
+                "Transactional IDs take {}, so the agent can pack earlier than the table says. Packed, they take \
+                 {}, which cannot leave the heap.",
+                heap_size(budget.transactional_id_bytes as f64),
+                heap_size(budget.packed_id_bytes() as f64)
             ));
         }
         report.paragraph(format!(

@@ -71,7 +71,7 @@ impl Workload {
         let as_batch = |&(at_ms, id, sequence): &(i64, i64, i32)| -> Batch {
             let time_ms = START_MS + at_ms;
             if self.takes_ids {
-                let record = State { updated_ms: time_ms, ..State::default() }.of(&format!("{id:0600}"));
+                let record = State { updated_ms: time_ms, ..State::default() }.of(&format!("{id:x<600}"));
                 Batch { time_ms, ..batch_of(0, &[record]) }
             } else {
                 batch(id, sequence, time_ms)
@@ -158,13 +158,13 @@ fn after_the_first_job_the_log_is_too_short_to_tell() {
 
 #[test]
 fn a_new_transactional_id_for_each_event_is_a_leak_that_ends_in_refusals() {
-    let events = Workload { takes_ids: true, job_every_ms: 1_000, life_ms: 0, rooms: 48.0, ..JOBS };
-    // Two budgets are 36 MiB here, and an hour adds two.
+    let events = Workload { takes_ids: true, job_every_ms: 1_000, life_ms: 0, rooms: 96.0, ..JOBS };
+    // Two budgets are 36 MiB here, and an hour adds four, or 2.55 after packing.
     let text = events.text("ids", 31 * HOUR_MS, "96m");
     for said in [
         "Leak: likely. Transactional IDs keep growing",
         "The log does not show racks.",
-        "It would refuse new transactional IDs in about 17h.",
+        "It would refuse new transactional IDs in about 13h.",
     ] {
         assert!(text.contains(said), "{said}: {text}");
     }
@@ -180,7 +180,7 @@ fn the_report_has_one_pace_and_one_verdict() {
 
 #[test]
 fn transactional_ids_that_kafka_has_deleted_still_count_for_the_peak() {
-    let names = (0..2_000).map(|n| format!("{n:0600}"));
+    let names = (0..2_000).map(|n| format!("{n:x<600}"));
     let state = State { updated_ms: START_MS, ..State::default() };
     let (created, deleted): (Vec<_>, Vec<_>) = names.map(|name| (state.of(&name), tombstone(&name))).unzip();
     let batches = [(0, created), (170, deleted)]

@@ -78,9 +78,9 @@ fn idle_since(updated_ms: i64) -> State {
     State { updated_ms, ..State::default() }
 }
 
-/// An ID with this name takes 1,000 bytes.
+/// An ID with this name takes 1,000 bytes, and about 640 if it is packed.
 fn name(number: i64) -> String {
-    format!("{number:0600}")
+    format!("{number:x<600}")
 }
 
 fn batches(numbers: Range<i64>, record: impl Fn(i64) -> Record) -> Vec<Batch> {
@@ -133,8 +133,8 @@ fn too_many_ids_get_the_least_heap_and_the_longest_expiration_that_fit() {
     assert_eq!(said.starts(), [false, false]);
     said.assert_says(&[
         "The transactional IDs do not fit",
-        "They need 14.54 MiB while they load, and this heap leaves them 9.33 MiB.",
-        "Start the broker with at least -Xmx72m.",
+        "Unpacked, they need 14.54 MiB while they load, and this heap leaves them 9.33 MiB.",
+        "Start the broker with at least -Xmx72m, or -Xmx67m with the agent.",
         "transactional.id.expiration.ms=21600000",
         "transaction.remove.expired.transaction.cleanup.interval.ms=10000",
         "gets an error at its next transaction",
@@ -144,9 +144,25 @@ fn too_many_ids_get_the_least_heap_and_the_longest_expiration_that_fit() {
     assert_eq!(said.answer["restart"]["least_broker_heap_bytes"], f64::from(72 << 20));
     let kept: Vec<_> = said.ids["choices"].as_array().unwrap().iter().map(|it| &it["ids"]).collect();
     assert_eq!(kept, [10_000, 10_000, 3_000, 500]);
-    assert_eq!(advise(&log, "", &["--heap", "71m"]).starts(), [false, false]);
+    assert_eq!(advise(&log, "", &["--heap", "66m"]).starts(), [false, false]);
+    assert_eq!(advise(&log, "", &["--heap", "71m"]).starts(), [true, false]);
     let enough = advise(&log, "", &["--heap", "72m"]);
     assert_eq!((enough.starts(), &enough.ids["advice"]), ([true, true], &Value::Null));
+}
+
+#[test]
+fn the_agent_packs_flinks_names_into_a_heap_that_is_too_small_without_it() {
+    let log = log("flink");
+    let name = |n: i64| format!("orders-sink-{}-{}", n % 50, n / 50);
+    log.segment(FIRST, 0, &batches(0..50_000, |n| idle_since(AT_MS).of(&name(n))));
+    let said = advise(&log, "", &["--heap", "64m"]);
+    assert_eq!(said.starts(), [true, false]);
+    said.assert_says(&["Start the broker with at least -Xmx88m, or -Xmx64m with the agent."]);
+    let each = (said.ids["peak_packed_bytes"].as_u64().unwrap() - BUFFER) / 50_000;
+    assert!((24..32).contains(&each), "{each}");
+    assert_eq!(said.answer["forecast"]["packs_in_ms"], 0);
+    assert_eq!(said.answer["agent"]["refuses_transactional_ids"], false);
+    assert_eq!(advise(&log, "", &["--heap", "88m"]).starts(), [true, true]);
 }
 
 #[test]
@@ -155,7 +171,7 @@ fn the_brokers_settings_hold_for_the_ids() {
     log.segment(FIRST, 0, &flood(20));
     let starts = |settings| advise(&log, settings, &["--heap", "72m"]).starts();
     assert_eq!(starts("transaction.state.log.load.buffer.size=10000000"), [false, false]);
-    assert_eq!(starts("log.cleaner.dedupe.buffer.size=4000000"), [false, false]);
+    assert_eq!(starts("log.cleaner.dedupe.buffer.size=4000000"), [true, false]);
     // A small share does not make the heap smaller.
     assert_eq!(starts("producer.id.quota.heap.share=0.01"), [true, true]);
     // Kafka makes its buffer as large as a batch.
@@ -187,7 +203,7 @@ fn deleted_ids_take_heap_until_their_partition_is_compacted() {
         json!([said.ids["advice"]["cure"], said.ids["advice"]["expiration_ms"]]),
         json!(["compaction", null])
     );
-    said.assert_says(&["Keep the larger heap until __transaction_state is compacted"]);
+    said.assert_says(&["Keep the larger heap or the agent until __transaction_state is compacted"]);
     log.segment(FIRST, 0, &[]);
     assert_eq!(advise(&log, "", &["--heap", "64m"]).starts(), [true, true]);
 }
@@ -223,12 +239,13 @@ fn entries_and_ids_share_the_heap() {
     assert_eq!(advise(&log, "", &["--heap", "74m"]).starts(), [true, true]);
     log.segment(FIRST, 0, &flood(20));
     let said = advise(&log, "", &["--heap", "74m"]);
-    assert_eq!(said.starts(), [false, false]);
+    assert_eq!(said.starts(), [true, false]);
+    assert_eq!(advise(&log, "", &["--heap", "72m"]).starts(), [false, false]);
     assert_eq!(said.answer["restart"]["producer_id_expiration_ms"], HOUR_MS);
     let heap = format!("{}m", mib(&said.ids["advice"]["broker_heap_bytes"]));
     assert_eq!(advise(&log, "", &["--heap", &heap]).starts(), [true, true]);
     // The agent packs the entries into its budget.
-    assert_eq!(advise(&log, "producer.id.quota.heap.share=0.01", &["--heap", "74m"]).starts(), [true, false]);
+    assert_eq!(advise(&log, "producer.id.quota.heap.share=0.01", &["--heap", "72m"]).starts(), [true, false]);
 }
 
 #[test]
@@ -245,8 +262,8 @@ fn the_agent_counts_the_ids_as_state_that_cannot_go() {
         ]
     };
     assert_eq!(does(&with_share(0.02)), [false, false]);
-    assert_eq!(does(&with_share(0.006)), [true, false]);
-    let refuses = with_share(0.004);
+    assert_eq!(does(&with_share(0.004)), [true, false]);
+    let refuses = with_share(0.0025);
     assert_eq!(does(&refuses), [true, true]);
     refuses
         .assert_says(&["Transactional IDs take 9.54 MiB", "It would refuse new transactional IDs already"]);

@@ -141,7 +141,7 @@ impl Forecast {
     }
 
     fn add_agent_times(&mut self, future: &Future<'_>) {
-        self.packs_in_ms = future.time_of(|budget, entries| entries > budget.unpacked_entries());
+        self.packs_in_ms = future.time_of(Budget::packs);
         self.moves_to_disk_in_ms = future.time_of(|budget, entries| entries > budget.store_entries);
         self.refuses_entries_in_ms = future.time_of(Budget::refuses_entries);
         self.refuses_transactional_ids_in_ms = future.time_of(Budget::refuses_transactional_ids);
@@ -187,7 +187,7 @@ impl Forecast {
             None => self.peak_entries.map(|entries| beside_most_ids.disk_bytes(entries)),
         };
         let at_peak = budget.beside_transactional_ids(self.log_peak.transactional_id_bytes);
-        let is_peak_packed = self.log_peak.entries > at_peak.unpacked_entries();
+        let is_peak_packed = at_peak.packs(self.log_peak.entries);
         Verdict {
             entries: Some(census.entries),
             new_entries_per_hour: Some(self.new_entries_per_hour),

@@ -1,6 +1,6 @@
 //! Whether the transactional IDs fit into a heap at a start, beside the entries.
 //!
-//! They cannot leave the heap. The agent only changes how much room the entries leave.
+//! They cannot leave the heap, but the agent packs the finished ones.
 
 use crate::advise::scan::coordinator::Coordinator;
 use crate::advise::scan::on_disk::heap_bytes;
@@ -45,6 +45,11 @@ pub fn peak_bytes(coordinator: &Coordinator, heap: u64) -> u64 {
     size_in(heap, coordinator.all.heap_bytes + coordinator.passing_bytes) + coordinator.buffer_bytes
 }
 
+/// The most that the IDs take while they load, if the agent packs them.
+pub fn peak_packed_bytes(coordinator: &Coordinator, heap: u64) -> u64 {
+    size_in(heap, coordinator.peak_packed_bytes()) + coordinator.buffer_bytes
+}
+
 /// What the entries leave to the IDs, and the heaps with which that is enough.
 pub struct Fit {
     pub heap: u64,
@@ -73,24 +78,26 @@ impl IdRoom<'_> {
     }
 
     pub fn fits_with_agent(&self, heap: u64) -> bool {
-        peak_bytes(self.coordinator, heap) <= self.room_with_agent(heap)
+        peak_packed_bytes(self.coordinator, heap) <= self.room_with_agent(heap)
     }
 
     /// For both starts. That without the agent keeps at least `staying` entries. To keep all of
     /// them, it needs `heap_for_entries`.
     pub fn fit(&self, heap: u64, staying: u64, heap_for_entries: u64) -> Fit {
         let mut room_bytes = self.room_beside(heap, staying);
-        if self.has_budget && self.bears_entries(heap) {
+        if self.has_budget && self.bears_entries(heap) && !self.fits_with_agent(heap) {
             room_bytes = room_bytes.min(self.room_with_agent(heap));
         }
         let too_small = heap.max(self.settings.cleaner_bytes);
         let starts_without_agent = |heap| heap >= heap_for_entries && self.fits_beside(heap, self.entries);
         let starts_with_agent = |heap| self.bears_entries(heap) && self.fits_with_agent(heap);
+        let with_agent =
+            || if starts_with_agent(heap) { heap } else { least_heap(too_small, starts_with_agent) };
         Fit {
             heap,
             room_bytes,
             heap_without_agent: least_heap(too_small, starts_without_agent),
-            heap_with_agent: self.has_budget.then(|| least_heap(too_small, starts_with_agent)),
+            heap_with_agent: self.has_budget.then(with_agent),
         }
     }
 
@@ -99,14 +106,14 @@ impl IdRoom<'_> {
     }
 
     fn room_with_agent(&self, heap: u64) -> u64 {
-        let budget = Budget::new(heap, self.settings, 0);
+        let budget = Budget::new(heap, self.settings);
         room(heap, self.settings.cleaner_bytes)
             .saturating_sub(budget.start_bytes(self.packable(), self.open_entries))
     }
 
     /// Whether a start with the agent has the heap for what the entries pin.
     pub fn bears_entries(&self, heap: u64) -> bool {
-        Budget::new(heap, self.settings, 0).bears(self.packable(), self.open_entries)
+        Budget::new(heap, self.settings).bears(self.packable(), self.open_entries)
     }
 
     /// The entries of a start with the agent that have no open transaction.

@@ -112,7 +112,7 @@ impl WithAgent {
                 thousands(open_entries)
             )
         } else if !self.fits {
-            "The agent can't make the transactional IDs fit: they cannot leave the heap.".to_owned()
+            "The agent can't make the transactional IDs fit, even though it packs them.".to_owned()
         } else {
             format!("With the agent, the broker starts and keeps all {}.", thousands(self.entries))
         }

@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use super::id_room::{Fit, MIB, peak_bytes, size_in};
+use super::id_room::{Fit, MIB, peak_bytes, peak_packed_bytes, size_in};
 use crate::advise::scan::coordinator::{Amount, Coordinator};
 use crate::report::Report;
 use crate::text::{count, duration, heap_size, thousands};
@@ -38,6 +38,8 @@ pub struct TransactionalIds {
     load_buffer_bytes: u64,
     /// With that buffer, and with the IDs that it loads, and then drops.
     peak_heap_bytes: u64,
+    /// The same if the agent packs them.
+    peak_packed_bytes: u64,
     sampled_one_in: u64,
     has_gaps: bool,
     choices: Vec<Choice>,
@@ -71,6 +73,7 @@ impl TransactionalIds {
             heap_bytes: size_in(heap, coordinator.all.heap_bytes),
             load_buffer_bytes: coordinator.buffer_bytes,
             peak_heap_bytes,
+            peak_packed_bytes: peak_packed_bytes(coordinator, heap),
             sampled_one_in: coordinator.one_in,
             has_gaps: coordinator.has_gaps,
             choices: coordinator.kept.iter().map(choice).collect(),
@@ -92,11 +95,12 @@ impl TransactionalIds {
             return;
         }
         report.paragraph(format!(
-            "With the agent or without, it also loads {} if it leads all its partitions of __transaction_state: {} \
-             of heap, and {} while it loads them.",
+            "It also loads {} if it leads all its partitions of __transaction_state: {} of heap, and {} while it \
+             loads them. The agent can pack them, and then needs {}.",
             count(self.ids, "transactional ID"),
             heap_size(self.heap_bytes as f64),
-            heap_size(self.peak_heap_bytes as f64)
+            heap_size(self.peak_heap_bytes as f64),
+            heap_size(self.peak_packed_bytes as f64)
         ));
         if self.sampled_one_in > 1 {
             report.paragraph(format!(
@@ -117,7 +121,8 @@ impl TransactionalIds {
         report.heading("The transactional IDs do not fit");
         let smaller = advice.broker_heap_bytes_with_agent.filter(|heap| *heap < advice.broker_heap_bytes);
         report.paragraph(format!(
-            "They need {} while they load, and this heap leaves them {}. Start the broker with at least -Xmx{}m{}.",
+            "Unpacked, they need {} while they load, and this heap leaves them {}. Start the broker with at least \
+             -Xmx{}m{}.",
             heap_size(self.peak_heap_bytes as f64),
             heap_size(room_bytes as f64),
             advice.broker_heap_bytes / MIB,
@@ -127,12 +132,11 @@ impl TransactionalIds {
             report_expiration(report, expiration_ms);
         }
         report.paragraph(match advice.cure {
-            Cure::Expiration => "Go back to the old heap only when this command says that they fit. \
-                                 docs/out-of-memory.md has the steps."
+            Cure::Expiration => "Without the agent, go back to the old heap only when this command says that they fit."
                 .to_owned(),
             Cure::Compaction => "Kafka has deleted enough of them, but at startup it keeps each one until it reads its \
-                                 deletion. Keep the larger heap until __transaction_state is compacted \
-                                 (docs/out-of-memory.md)."
+                                 deletion. Keep the larger heap or the agent until __transaction_state is compacted. To hasten that, \
+                                 set max.compaction.lag.ms=60000 on that topic until then."
                 .to_owned(),
             Cure::None if self.load_buffer_bytes <= room_bytes => format!(
                 "No expiration makes them fit now. {} of them have an open transaction, which Kafka aborts at its \
@@ -149,7 +153,7 @@ impl TransactionalIds {
 
 fn report_expiration(report: &mut Report, expiration_ms: u64) {
     report.paragraph(
-        "You can keep that heap. To get back to this one, stop the client that creates the IDs, and add this to \
+        "You can keep that heap. To get back to this one without the agent, stop the client that creates the IDs, and add this to \
          server.properties before the restart:",
     );
     report.code(format!("transactional.id.expiration.ms={expiration_ms}\n{CLEANUP}"));

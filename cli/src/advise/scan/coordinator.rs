@@ -37,6 +37,10 @@ pub struct Coordinator {
     pub kept: Vec<(u64, Amount)>,
     /// The most that one partition holds for a while, because a later record removes it.
     pub passing_bytes: u64,
+    /// What `all` take if the agent packs them.
+    packed_bytes: u64,
+    /// The same for `passing_bytes`.
+    packed_passing_bytes: u64,
     /// 0 if there is nothing to load.
     pub buffer_bytes: u64,
     /// If it is more than 1, the counts are estimates.
@@ -80,6 +84,16 @@ impl Coordinator {
         (Self { history, ..coordinator }, findings)
     }
 
+    /// The most that the IDs take during a load in which the agent packs them.
+    pub fn peak_packed_bytes(&self) -> u64 {
+        self.packed_bytes + self.packed_passing_bytes
+    }
+
+    /// The part of their heap that the IDs still take once they are packed.
+    pub fn packed_share(&self) -> f64 {
+        self.peak_packed_bytes() as f64 / (self.all.heap_bytes + self.passing_bytes).max(1) as f64
+    }
+
     fn add(&mut self, replay: &Replay<'_>, buffer_bytes: u64, at_ms: i64) {
         let table = &replay.table;
         for id in table.iter() {
@@ -98,6 +112,9 @@ impl Coordinator {
             }
         }
         self.passing_bytes = self.passing_bytes.max(table.peak_heap_bytes - table.heap_bytes());
+        self.packed_bytes += table.packed_bytes();
+        self.packed_passing_bytes =
+            self.packed_passing_bytes.max(table.peak_packed_bytes - table.packed_bytes());
         if let Some(batch_bytes) = replay.largest_batch {
             self.buffer_bytes = self.buffer_bytes.max(buffer_bytes).max(batch_bytes);
         }

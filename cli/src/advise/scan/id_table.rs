@@ -16,11 +16,19 @@ use crate::kafka_log::transaction_log::Transaction;
 pub const ID_BYTES: u64 = 400;
 const TOPIC_BYTES: u64 = 64;
 const PARTITION_BYTES: u64 = 80;
+/// What the agent takes for a finished ID beside its name, as its class `IdTotals` expects.
+const PACKED_ID_BYTES: usize = 24;
+/// The agent keeps two whole names for each block of at least 64 IDs.
+const IDS_PER_WHOLE_NAME: usize = 32;
+/// How many lengths of names the table tells apart when it looks for shared prefixes.
+const LENGTHS: usize = 16;
 /// What a row of this table takes at most, while the table grows.
 const ROW_BYTES: usize = 160;
 
 pub struct Id {
     pub heap_bytes: u32,
+    /// Its size once it is finished and packed.
+    row_bytes: u32,
     pub is_open: bool,
     pub updated_ms: i64,
     pub first: FirstRecord,
@@ -36,6 +44,11 @@ pub struct FirstRecord {
 }
 
 impl Id {
+    /// Its size in a broker whose agent packs all that it can.
+    fn packed_bytes(&self) -> u64 {
+        u64::from(if self.is_open { self.heap_bytes } else { self.row_bytes })
+    }
+
     /// Whether it was created at about the time of its first record. If compaction has removed the
     /// creation, that holds only for an ID that was used once and left. Its commit may raise the
     /// epoch to 1. `end_s` is the end of its partition.
@@ -47,6 +60,7 @@ impl Id {
     }
 }
 
+#[derive(Default)]
 pub struct IdTable {
     ids: HashMap<u64, Id>,
     most_ids: usize,
@@ -56,12 +70,17 @@ pub struct IdTable {
     heap_bytes: u64,
     /// The most that the coordinator held at one time. A later record may have removed IDs.
     pub peak_heap_bytes: u64,
+    /// The packed size of the IDs in the table.
+    packed_bytes: u64,
+    /// The most that the coordinator held at one time, if the agent packs.
+    pub peak_packed_bytes: u64,
+    /// The latest new name of each length.
+    latest_names: [String; LENGTHS],
 }
 
 impl IdTable {
     pub fn new(memory_bytes: usize) -> Self {
-        let most_ids = memory_bytes / ROW_BYTES;
-        Self { ids: HashMap::new(), most_ids, one_in: 1, heap_bytes: 0, peak_heap_bytes: 0 }
+        Self { most_ids: memory_bytes / ROW_BYTES, one_in: 1, ..Self::default() }
     }
 
     pub fn put(&mut self, name: &str, transaction: &Transaction) {
@@ -75,19 +94,35 @@ impl IdTable {
         let heap_bytes = u32::try_from(ID_BYTES + string_bytes(name) + of_transaction).unwrap_or(u32::MAX);
         self.heap_bytes += u64::from(heap_bytes);
         let record = FirstRecord { at_s: seconds(updated_ms), epoch, is_empty };
-        let first = self.ids.get(&hash).map_or(record, |id| id.first);
-        if let Some(replaced) = self.ids.insert(hash, Id { heap_bytes, is_open, updated_ms, first }) {
+        let known = self.ids.get(&hash).map(|id| (id.first, id.row_bytes));
+        let (first, row_bytes) = known.unwrap_or_else(|| (record, self.row_bytes(name)));
+        let id = Id { heap_bytes, row_bytes, is_open, updated_ms, first };
+        self.packed_bytes += id.packed_bytes();
+        if let Some(replaced) = self.ids.insert(hash, id) {
             self.heap_bytes -= u64::from(replaced.heap_bytes);
+            self.packed_bytes -= replaced.packed_bytes();
         }
         if self.ids.len() > self.most_ids {
             self.drop_half();
         }
         self.peak_heap_bytes = self.peak_heap_bytes.max(self.heap_bytes());
+        self.peak_packed_bytes = self.peak_packed_bytes.max(self.packed_bytes());
+    }
+
+    /// Returns the packed size of a new ID. The agent sorts the names of each length, and stores a
+    /// shared prefix once. This looks only at the name before, so it errs on the large side.
+    fn row_bytes(&mut self, name: &str) -> u32 {
+        let before = &mut self.latest_names[name.len() % LENGTHS];
+        let same = name.bytes().zip(before.bytes()).take_while(|(own, other)| own == other);
+        let shared = if before.len() == name.len() { same.count() } else { 0 };
+        name.clone_into(before);
+        (PACKED_ID_BYTES + name.len() - shared + name.len() / IDS_PER_WHOLE_NAME) as u32
     }
 
     pub fn remove(&mut self, name: &str) -> Option<Id> {
         let removed = self.ids.remove(&hash(name))?;
         self.heap_bytes -= u64::from(removed.heap_bytes);
+        self.packed_bytes -= removed.packed_bytes();
         Some(removed)
     }
 
@@ -95,6 +130,11 @@ impl IdTable {
         self.one_in *= 2;
         self.ids.retain(|hash, _| hash.is_multiple_of(self.one_in));
         self.heap_bytes = self.ids.values().map(|id| u64::from(id.heap_bytes)).sum();
+        self.packed_bytes = self.ids.values().map(Id::packed_bytes).sum();
+    }
+
+    pub fn packed_bytes(&self) -> u64 {
+        self.packed_bytes * self.one_in
     }
 
     pub fn heap_bytes(&self) -> u64 {
