@@ -250,6 +250,10 @@ rules:
     name: tollgate_packed_entries
     type: GAUGE
     help: "Entries of producers that are packed, in the heap or on disk. Kafka still finds each of them."
+  - pattern: '^kafka.server<type=ProducerIds><>PackedTransactionalIds:'
+    name: tollgate_packed_transactional_ids
+    type: GAUGE
+    help: "Finished transactional IDs that are packed. Kafka still finds each of them."
   - pattern: '^kafka.server<type=ProducerIds><>PackedBytes:'
     name: tollgate_packed_bytes
     type: GAUGE
@@ -302,6 +306,10 @@ rules:
     name: tollgate_removal_idle_seconds
     type: GAUGE
     help: "The shortest idle time of the producers that a restart without the agent would forget. -1 if it would forget none."
+  - pattern: '^kafka.server<type=ProducerIds><>RemovalHeapBytes:'
+    name: tollgate_removal_heap_bytes
+    type: GAUGE
+    help: "The heap that this broker would need without the agent to load its transactional IDs. 0 if its own is enough."
   - pattern: '^kafka.server<type=ProducerIds><>HeapRefusals:'
     name: tollgate_heap_refused_requests_total
     type: COUNTER

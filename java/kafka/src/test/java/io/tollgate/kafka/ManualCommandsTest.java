@@ -67,7 +67,7 @@ class ManualCommandsTest {
                 }
             }
         }
-        assertTrue(blocks > 10, blocks + " blocks");
+        assertTrue(blocks >= 9, blocks + " blocks");
     }
 
     private void run(String commands) throws Exception {

@@ -28,6 +28,7 @@ class PackagesTest {
             "seen",
             "report",
             "broker",
+            "ids",
             "pack",
             "jvm",
             "config",

@@ -4,6 +4,7 @@ import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Random;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -19,6 +20,13 @@ public final class TransactionalIds {
     private static final int TRIES = 600;
 
     private TransactionalIds() {}
+
+    /** Returns a name whose further characters are random, so that packing hardly shrinks it. */
+    public static String incompressible(String prefix, long number, int characters) {
+        StringBuilder name = new StringBuilder(prefix);
+        new Random(number).ints(characters, 'a', 'z' + 1).forEach(name::appendCodePoint);
+        return name.toString();
+    }
 
     /** Asks once for a producer ID. The ID is null for a producer without transactions. */
     public static InitProducerIdResponseData ask(RawProducer connection, String id) throws IOException {

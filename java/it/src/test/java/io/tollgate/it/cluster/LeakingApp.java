@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.client.Log;
 import io.tollgate.it.client.Producers;
+import io.tollgate.it.client.TransactionalIds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,8 +33,8 @@ final class LeakingApp implements AutoCloseable {
     /** Also the beginning of its topics and transactional IDs. */
     static final String USER = "leak";
 
-    /** It takes 64 kB of heap, so that a thousand IDs weigh as much as 150,000 usual ones. */
-    private static final String LONG_NAME = USER + "-\u20ac" + "x".repeat(32_000);
+    /** A name takes 32 kB of heap, even if it is packed. So a few hundred IDs bring refusals. */
+    private static final int NAME_CHARACTERS = 32_000;
 
     private static final int MOST_REQUESTS = 10_000;
     private static final long PAUSE_MS = 1_000;
@@ -79,7 +80,7 @@ final class LeakingApp implements AutoCloseable {
     }
 
     static String transactionalId(int number) {
-        return LONG_NAME + number;
+        return TransactionalIds.incompressible(USER + "-", number, NAME_CHARACTERS);
     }
 
     private void serve(int request) throws Exception {

@@ -89,8 +89,8 @@ final class MixedFloods implements AutoCloseable {
                 client.connection().setClientId("producer-" + number + "n".repeat(8_000));
                 return client.send(topic, number, 0).error();
             case TRANSACTIONAL_IDS:
-                return Errors.forCode(
-                        init(client, number + "\u20ac" + "n".repeat(30_000)).errorCode());
+                return Errors.forCode(init(client, TransactionalIds.incompressible("", number, 32_000))
+                        .errorCode());
             case WIDE_TRANSACTIONS:
                 return openTransaction(client, topic, "wide-" + number);
             default:

@@ -21,6 +21,9 @@ final class TurnTaker implements AutoCloseable {
     /** A turn with these holds up the others for about a second and a half. */
     private static final int PARTITIONS_OF_TURN = 2;
 
+    /** With such a name, a packed ID takes as much as a usual one that is not packed. */
+    private static final int NAME_CHARACTERS = 400;
+
     private static final int MOST_PRODUCERS = 20_000;
     private static final int BACKOFF_MS = 40;
     /** The flood leaves the turns to a client when that has been refused so often. */
@@ -94,8 +97,9 @@ final class TurnTaker implements AutoCloseable {
     }
 
     private void askForTransactionalId() throws Exception {
-        short error =
-                TransactionalIds.ask(sender.connection(), "flood-" + nextId++).errorCode();
+        short error = TransactionalIds.ask(
+                        sender.connection(), TransactionalIds.incompressible("flood-", nextId++, NAME_CHARACTERS))
+                .errorCode();
         if (error == Errors.COORDINATOR_LOAD_IN_PROGRESS.code()) {
             ownRefusals++;
             leaveMutedConnection();

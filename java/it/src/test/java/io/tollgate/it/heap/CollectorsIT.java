@@ -39,7 +39,7 @@ class CollectorsIT {
                         .jvmArgument("-XX:-UseG1GC")
                         .jvmArgument("-XX:+Use" + collector + "GC")
                         .jvmArgument(Ballast.option(directory))
-                        // A budget for about 130 transactional IDs.
+                        // A budget for about 130 packed transactional IDs.
                         .property(Heap.SHARE, "0.0001")
                         .property(Guarded.MAX_THROTTLE, "100")
                         .start();
@@ -55,7 +55,7 @@ class CollectorsIT {
             heap.awaitStore();
             double idsInBudget = (double) heap.get("HeapBudgetBytes") / BYTES_OF_ID;
             while (ids < 1.2 * idsInBudget) {
-                TransactionalIds.await(flood.connection(), "job-" + ids++);
+                TransactionalIds.await(flood.connection(), nextName());
             }
             assertEquals(0, heap.get("HeapRefusals"));
 
@@ -72,6 +72,10 @@ class CollectorsIT {
         }
     }
 
+    private String nextName() {
+        return TransactionalIds.incompressible("", ids++, BYTES_OF_ID - 24);
+    }
+
     /** The agent believes only several readings that differ, and takes one each second. */
     private void keepFullUntilRefused(Heap heap, Path ballast, BatchSender flood) throws Exception {
         for (int reading = 0; heap.get("HeapRefusals") == 0; reading++) {
@@ -79,7 +83,7 @@ class CollectorsIT {
             Ballast.fill(ballast, NEARLY_FULL_PERCENT + reading % 3);
             Thread.sleep(1_000);
             for (int i = 0; i < IDS_PER_READING; i++) {
-                TransactionalIds.ask(flood.connection(), "job-" + ids++);
+                TransactionalIds.ask(flood.connection(), nextName());
             }
         }
     }

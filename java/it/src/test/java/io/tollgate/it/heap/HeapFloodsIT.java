@@ -89,16 +89,16 @@ class HeapFloodsIT {
     @Test
     @Release
     void a_flood_of_transactional_ids_is_refused_and_a_neighbours_passes() throws Exception {
-        String name = "x".repeat(30_000);
+        int length = 30_000;
         try (BrokerProcess broker = broker("heap-ids").start();
                 BatchSender flood = new BatchSender(broker, "", "127.0.0.2");
                 BatchSender neighbour = new BatchSender(broker, "", "127.0.0.3")) {
             Heap heap = new Heap(broker);
-            TransactionalIds.await(flood.connection(), name);
-            int most = (HEAP_MB << 20) / name.length();
+            TransactionalIds.await(flood.connection(), "first");
+            int most = (HEAP_MB << 20) / length;
             Errors error = Errors.NONE;
             for (int n = 0; n < most && error == Errors.NONE; n++) {
-                error = ask(flood, name + n);
+                error = ask(flood, TransactionalIds.incompressible("", n, length));
             }
             assertEquals(Errors.COORDINATOR_LOAD_IN_PROGRESS, error);
             assertEquals(1, heap.get("HeapRefusals"));
@@ -107,7 +107,10 @@ class HeapFloodsIT {
 
             assertEquals(Errors.NONE, ask(neighbour, "neighbour"));
             try (BatchSender again = heap.connect(2)) {
-                assertEquals(Errors.NONE, ask(again, name + 0), "the coordinator has it already");
+                assertEquals(
+                        Errors.NONE,
+                        ask(again, TransactionalIds.incompressible("", 0, length)),
+                        "the coordinator has it already");
             }
             assertEquals(0, heap.get("Faults"));
         }

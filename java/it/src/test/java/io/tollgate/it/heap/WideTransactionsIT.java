@@ -89,7 +89,8 @@ class WideTransactionsIT {
                 long maxIds = heap.get("HeapBudgetBytes") / 10 / MIN_BYTES_OF_ID;
                 short error = Errors.NONE.code();
                 for (int i = 0; i <= maxIds && error == Errors.NONE.code(); i++) {
-                    error = TransactionalIds.ask(flood.connection(), "more-" + i)
+                    error = TransactionalIds.ask(
+                                    flood.connection(), TransactionalIds.incompressible("", i, MIN_BYTES_OF_ID))
                             .errorCode();
                 }
                 assertEquals(Errors.COORDINATOR_LOAD_IN_PROGRESS.code(), error);

@@ -16,13 +16,6 @@ import java.util.stream.Stream;
 
 /** Runs the code blocks of a page of the manual, and knows which of them have not run. */
 public final class IncidentPage {
-    /** The parts of the page, in its order. Each has a test that runs all its commands. */
-    enum Part {
-        PRODUCER_IDS,
-        TRANSACTIONAL_IDS
-    }
-
-    private static final String SECOND_PART = "\n## If it is transactional IDs\n";
     private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final ManualShell shell;
@@ -30,8 +23,8 @@ public final class IncidentPage {
     private final List<String> blocks;
     private final Set<String> notRun;
 
-    IncidentPage(BrokerProcess broker, int heapMb, Path home, Part part) throws Exception {
-        this(broker, heapMb, home, read("out-of-memory.md").split(SECOND_PART, 2)[part.ordinal()]);
+    IncidentPage(BrokerProcess broker, int heapMb, Path home) throws Exception {
+        this(broker, heapMb, home, read("out-of-memory.md"));
     }
 
     public IncidentPage(BrokerProcess broker, int heapMb, Path home, String text) throws Exception {

@@ -82,7 +82,7 @@ class OutOfMemoryIT {
                 .jvmArgument("-XX:-ExitOnOutOfMemoryError");
         try (BrokerProcess started = builder.start()) {
             broker = started;
-            page = new IncidentPage(broker, HEAP_MB, temp, IncidentPage.Part.PRODUCER_IDS);
+            page = new IncidentPage(broker, HEAP_MB, temp);
             Path guideHome = Files.createDirectory(temp.resolve("guide"));
             guide = new IncidentPage(broker, HEAP_MB, guideHome, IncidentPage.read("guide.md"));
             broker.createTopic("flood", PARTITIONS);

@@ -8,8 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tollgate.it.Release;
+import io.tollgate.it.Ci;
+import io.tollgate.it.NeedsTools;
 import io.tollgate.it.agent.Eventually;
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.agent.Status;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerCluster;
 import io.tollgate.it.broker.BrokerProcess;
@@ -24,11 +27,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
@@ -38,10 +43,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compares the tool's transactional IDs with a broker's, and follows docs/out-of-memory.md when
- * they fill the heap. {@code -Dtollgate.cluster.version} chooses another Kafka.
+ * The agent starts a broker that transactional IDs have killed. The heap that {@code status} and the
+ * tool name for a removal is enough, and so are the tool's steps back to the old heap.
+ * {@code -Dtollgate.cluster.version} chooses another Kafka.
  */
-@Release
+@Ci
+@NeedsTools
 class TransactionalIdHeapIT {
     private static final int HEAP_MB = 96;
     private static final int FLOOD_IDS = 250_000;
@@ -51,6 +58,7 @@ class TransactionalIdHeapIT {
     private static final long MB = 1 << 20;
     private static final long HOUR_MS = 3_600_000;
     private static final String TOPIC = "orders";
+    private static final String EXPIRATION = "transactional.id.expiration.ms";
 
     private final List<KafkaProducer<String, String>> producers = new ArrayList<>();
     private BrokerBuilder builder;
@@ -64,8 +72,8 @@ class TransactionalIdHeapIT {
     }
 
     @Test
-    void the_page_leads_from_a_heap_full_of_transactional_ids_back_to_the_old_heap(@TempDir Path temp)
-            throws Exception {
+    void the_agent_saves_a_heap_full_of_transactional_ids_and_the_advice_leads_back_to_a_stock_broker(
+            @TempDir Path temp) throws Exception {
         builder = BrokerProcess.builder("transactional-ids")
                 .kafka(BrokerCluster.VERSION)
                 .heapMb(HEAP_MB)
@@ -74,7 +82,7 @@ class TransactionalIdHeapIT {
                 .property("log.cleaner.backoff.ms", "200");
         try (BrokerProcess started = builder.start()) {
             broker = started;
-            page = new IncidentPage(broker, HEAP_MB, temp, IncidentPage.Part.TRANSACTIONAL_IDS);
+            page = new IncidentPage(broker, HEAP_MB, temp);
             TransactionLogFiles files = new TransactionLogFiles(broker);
             broker.createTopic(TOPIC, 1);
             KafkaProducer<String, String> idle = producer("idle");
@@ -89,39 +97,45 @@ class TransactionalIdHeapIT {
             broker.stop();
             files.addPast(System.currentTimeMillis() - 2 * HOUR_MS, List.of("idle", "open"), FLOOD_IDS);
             JsonNode flooded = advise();
-            assertFalse(flooded.at("/with_agent/fits").asBoolean(true), flooded.toString());
+            assertTrue(flooded.at("/with_agent/fits").asBoolean(), flooded.toString());
             assertFalse(flooded.get("fits").asBoolean(true), flooded.toString());
-            assertAgentDoesNotHelp();
-            startWithAdvisedHeap(flooded.get("transactional_ids"), emptyMb);
+            assertStockBrokerDies();
+            startWithAgent(flooded.get("transactional_ids"));
+            int namedMb = (int) (Guarded.total(broker, "RemovalHeapBytes") / MB) + 1;
+            assertTrue(Status.of(List.of(broker)).output().contains("-Xmx" + namedMb + "m"));
+            broker.kill();
+            startWithoutAgent(flooded.get("transactional_ids"), namedMb, emptyMb);
 
             expire(flooded.at("/transactional_ids/advice"));
-            page.run("--add-config");
+            setTopic("max.compaction.lag.ms", "60000");
             // Kafka closes the segment at the next write.
             open.commitTransaction();
             Eventually.assertThat(
-                    "that it fits with the agent",
+                    "that it fits without the agent",
                     this::advise,
-                    advice -> advice.at("/with_agent/fits").asBoolean());
+                    advice -> advice.get("fits").asBoolean());
             goBack();
             assertOnlyTheIdleProducerFails(idle, open);
-            assertEquals(Set.of(), page.notRun());
         }
     }
 
     /** Kafka compresses this topic only if an operator says so. */
     private void useEachCodec(TransactionLogFiles files) throws Exception {
+        for (String codec : List.of("gzip", "snappy", "lz4", "zstd", "uncompressed")) {
+            setTopic("compression.type", codec);
+            Eventually.assertEquals(codec.replace("uncompressed", "none"), () -> {
+                producer("\u03b1-" + realIds).close();
+                var batches = files.batches();
+                return batches.get(batches.size() - 1).compressionType().toString();
+            });
+        }
+    }
+
+    private void setTopic(String key, String value) throws Exception {
         ConfigResource topic = new ConfigResource(ConfigResource.Type.TOPIC, TransactionLogFiles.TOPIC);
+        AlterConfigOp set = new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET);
         try (Admin admin = broker.admin()) {
-            for (String codec : List.of("gzip", "snappy", "lz4", "zstd", "uncompressed")) {
-                AlterConfigOp set =
-                        new AlterConfigOp(new ConfigEntry("compression.type", codec), AlterConfigOp.OpType.SET);
-                admin.incrementalAlterConfigs(Map.of(topic, List.of(set))).all().get();
-                Eventually.assertEquals(codec.replace("uncompressed", "none"), () -> {
-                    producer("\u03b1-" + realIds).close();
-                    var batches = files.batches();
-                    return batches.get(batches.size() - 1).compressionType().toString();
-                });
-            }
+            admin.incrementalAlterConfigs(Map.of(topic, List.of(set))).all().get();
         }
     }
 
@@ -135,8 +149,7 @@ class TransactionalIdHeapIT {
         assertTrue(restart.at("/with_agent/fits").asBoolean(), restart.toString());
     }
 
-    private void assertAgentDoesNotHelp() throws Exception {
-        builder.agent(BuildTree.agentJar());
+    private void assertStockBrokerDies() throws Exception {
         try {
             broker.start();
         } catch (IOException mayEndBeforeItServes) {
@@ -146,24 +159,51 @@ class TransactionalIdHeapIT {
         broker.kill();
     }
 
-    private void startWithAdvisedHeap(JsonNode ids, double emptyMb) throws Exception {
+    private void startWithAgent(JsonNode ids) throws Exception {
+        builder.agent(BuildTree.agentJar());
+        broker.start();
+        awaitLoaded(realIds + FLOOD_IDS);
+        Eventually.assertAtLeast(FLOOD_IDS, () -> Guarded.total(broker, "PackedTransactionalIds"));
+        long bytes = Guarded.total(broker, "TransactionalIdBytes");
+        long advised = ids.get("peak_packed_bytes").asLong()
+                - ids.get("load_buffer_bytes").asLong();
+        tell("packed, the IDs take %,d bytes; the tool said %,d", bytes, advised);
+        assertTrue(bytes <= advised && advised < 2 * bytes);
+        try (Admin admin = broker.admin()) {
+            List<String> all = admin.listTransactions().all().get().stream()
+                    .map(TransactionListing::transactionalId)
+                    .toList();
+            assertTrue(all.size() < FLOOD_IDS && all.contains("open"), all.size() + " IDs");
+            var onlyOpen = new ListTransactionsOptions().filterStates(List.of(TransactionState.ONGOING));
+            assertEquals(1, admin.listTransactions(onlyOpen).all().get().size());
+        }
+        assertTrue(broker.log().contains("Tollgate shortens a response to ListTransactions"));
+        assertEquals(0, Guarded.total(broker, "Faults"));
+    }
+
+    /** Takes the smaller of the two heaps that {@code status} and the tool have named. */
+    private void startWithoutAgent(JsonNode ids, int namedMb, double emptyMb) throws Exception {
         assertEquals(realIds + FLOOD_IDS, ids.get("ids").asInt());
-        int heapMb = (int) (ids.at("/advice/broker_heap_bytes").asLong() / MB);
+        int heapMb =
+                Math.min(namedMb, (int) (ids.at("/advice/broker_heap_bytes").asLong() / MB));
         builder.heapMb(heapMb).agent(null);
         broker.start();
         awaitLoaded(realIds + FLOOD_IDS);
         double realMb = liveMb() - emptyMb + (double) FLOOD_IDS * NAME_ARRAY_BYTES / MB;
         double advisedMb = ids.get("heap_bytes").asDouble() / MB;
-        tell("%,d IDs take %.0f MiB; the tool said %.0f MiB and -Xmx%dm", FLOOD_IDS, realMb, advisedMb, heapMb);
+        tell(
+                "%,d IDs take %.0f MiB; the tool said %.0f MiB; it starts with -Xmx%dm",
+                FLOOD_IDS, realMb, advisedMb, heapMb);
         assertTrue(realMb <= advisedMb && advisedMb < 1.5 * realMb, realMb + " MiB, but the tool said " + advisedMb);
         broker.kill();
     }
 
-    /** The open transaction is as old as the flood, and must stay. */
+    /** All IDs expire at once in the old heap. The open transaction is as old, and must stay. */
     private void expire(JsonNode advice) throws Exception {
-        assertEquals(HOUR_MS, advice.get("expiration_ms").asLong(), "the value on the page");
-        page.run("printf");
-        builder.agent(BuildTree.agentJar());
+        assertEquals(HOUR_MS, advice.get("expiration_ms").asLong());
+        Guarded.append(broker, EXPIRATION, Long.toString(HOUR_MS));
+        Guarded.append(broker, "transaction.remove.expired.transaction.cleanup.interval.ms", "10000");
+        builder.heapMb(HEAP_MB).agent(BuildTree.agentJar());
         broker.start();
         Eventually.assertEquals(realIds - 1, () -> {
             // The tool would take the processor from the broker.
@@ -176,12 +216,11 @@ class TransactionalIdHeapIT {
     }
 
     private void goBack() throws Exception {
-        page.run("--delete-config");
+        assertEquals(0, Guarded.total(broker, "Faults"));
+        assertEquals(0, Guarded.total(broker, "RemovalHeapBytes"));
         broker.stop();
-        assertEquals(
-                HOUR_MS * 24 * 7,
-                advise().at("/transactional_ids/choices/0/expiration_ms").asLong());
-        builder.heapMb(HEAP_MB);
+        Guarded.append(broker, EXPIRATION, Long.toString(HOUR_MS * 24 * 7));
+        builder.agent(null);
         broker.start();
         awaitLoaded(realIds - 1);
     }

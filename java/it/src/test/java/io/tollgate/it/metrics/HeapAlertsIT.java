@@ -309,7 +309,7 @@ class HeapAlertsIT {
     }
 
     private String newTransactionalId() {
-        return newId() + "x".repeat(1_000);
+        return TransactionalIds.incompressible("", newId(), 1_400);
     }
 
     private long newId() {

@@ -10,7 +10,7 @@ public interface Coordinator {
 
     /**
      * @param partitions those of {@link #TOPIC} that this broker leads
-     * @param ids the transactional IDs in them
+     * @param ids the unpacked transactional IDs in them
      */
     record Count(int partitions, long ids) {
         public Count and(Count other) {
@@ -19,12 +19,14 @@ public interface Coordinator {
     }
 
     /**
-     * @param ofIds with their names
+     * @param ofIds with their names. It leaves out what an {@code IdMap} counts itself
      * @param ofTransactions the partitions of the open ones
+     * @param unfinishedIds the number of IDs in an {@code IdMap} that cannot be packed now
      */
-    record Bytes(long ofIds, long ofTransactions) {
+    record Bytes(long ofIds, long ofTransactions, long unfinishedIds) {
         public Bytes and(Bytes other) {
-            return new Bytes(ofIds + other.ofIds, ofTransactions + other.ofTransactions);
+            return new Bytes(
+                    ofIds + other.ofIds, ofTransactions + other.ofTransactions, unfinishedIds + other.unfinishedIds);
         }
     }
 
@@ -32,7 +34,7 @@ public interface Coordinator {
     Count count() throws ReflectiveOperationException;
 
     /**
-     * Looks at each ID.
+     * Looks at each unpacked ID.
      *
      * @param freesTables whether to free the empty tables that ended transactions have left
      */

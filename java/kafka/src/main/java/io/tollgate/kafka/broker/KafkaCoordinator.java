@@ -1,6 +1,6 @@
 package io.tollgate.kafka.broker;
 
-import java.util.ArrayList;
+import io.tollgate.kafka.ids.IdMap;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReadWriteLock;
 import org.apache.kafka.common.TopicPartition;
 import scala.jdk.javaapi.CollectionConverters;
 
@@ -37,39 +36,31 @@ public final class KafkaCoordinator implements Coordinator {
     @Override
     public Count count() throws ReflectiveOperationException {
         List<Map<?, ?>> partitions = partitions();
-        return new Count(
-                partitions.size(), partitions.stream().mapToLong(Map::size).sum());
+        long unpacked = 0;
+        for (Map<?, ?> partition : partitions) {
+            unpacked += partition instanceof IdMap map ? map.totals().unpacked() : partition.size();
+        }
+        return new Count(partitions.size(), unpacked);
     }
 
     /** The IDs of each partition, in concurrent maps. */
     private List<Map<?, ?>> partitions() throws ReflectiveOperationException {
         Object manager = Reflection.get(Reflection.call(apis, "txnCoordinator"), "txnManager");
-        Lock lock = ((ReadWriteLock) Reflection.get(manager, "stateLock")).readLock();
-        Object anyMap = Reflection.get(manager, "transactionMetadataCache");
-        Map<?, ?> cache = anyMap instanceof Map<?, ?> java
-                ? java
-                : CollectionConverters.asJava((scala.collection.Map<?, ?>) anyMap);
-        List<Map<?, ?>> partitions = new ArrayList<>();
-        lock.lock();
-        try {
-            for (Object partition : cache.values()) {
-                Object ids = Reflection.get(partition, "metadataPerTransactionalId");
-                // Up to Kafka 4.0 the map is inside a Pool.
-                partitions.add(ids instanceof Map<?, ?> map ? map : (Map<?, ?>) Reflection.get(ids, "pool"));
-            }
-        } finally {
-            lock.unlock();
-        }
-        return partitions;
+        return new KafkaStateManager(manager).partitions();
     }
 
     @Override
     public Bytes measure(boolean freesTables) throws ReflectiveOperationException {
         long ofIds = 0;
         long ofTransactions = 0;
+        long unfinished = 0;
         for (Map<?, ?> partition : partitions()) {
             for (Map.Entry<?, ?> id : partition.entrySet()) {
-                ofIds += ObjectSizes.HERE.transactionalId() + ObjectSizes.ofText((String) id.getKey());
+                if (partition instanceof IdMap map) {
+                    unfinished += map.form().isFinished(id.getValue()) ? 0 : 1;
+                } else {
+                    ofIds += ObjectSizes.HERE.transactionalId() + ObjectSizes.ofText((String) id.getKey());
+                }
                 // Without the ID's lock the size may be a moment old, which is good enough.
                 Object partitions = Reflection.get(id.getValue(), PARTITIONS);
                 int size = sizeOf(partitions);
@@ -82,10 +73,10 @@ public final class KafkaCoordinator implements Coordinator {
                 }
             }
         }
-        return new Bytes(ofIds, ofTransactions);
+        return new Bytes(ofIds, ofTransactions, unfinished);
     }
 
-    private static int sizeOf(Object set) {
+    static int sizeOf(Object set) {
         return set instanceof Collection<?> java ? java.size() : ((scala.collection.Set<?>) set).size();
     }
 

@@ -68,7 +68,7 @@ final class Reflection {
         Class<?>[] types = method.getParameterTypes();
         boolean fits = types.length == arguments.length;
         for (int i = 0; fits && i < types.length; i++) {
-            fits = types[i].isPrimitive() || types[i].isInstance(arguments[i]);
+            fits = types[i].isPrimitive() || arguments[i] == null || types[i].isInstance(arguments[i]);
         }
         return fits;
     }

@@ -81,6 +81,11 @@ public enum Misfit {
             List.of(Part.CLEANER_BUFFER),
             "Tollgate does not keep room for the log cleaner's buffer: unsupported Kafka version",
             "With less than 512 MB of heap, a start after a flood can run out of memory"),
+    PACKED_IDS(
+            List.of(Part.PACKED_IDS),
+            "Tollgate does not pack transactional IDs: unsupported Kafka version",
+            "They are refused sooner. If an earlier run has packed them, this broker needs the heap that"
+                    + " `tollgate advise` names for a start without the agent"),
 
     // These show only on the objects of a running broker:
     REPLACED_HOOKS(

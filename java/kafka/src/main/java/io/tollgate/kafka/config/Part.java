@@ -26,6 +26,7 @@ public enum Part {
     METADATA,
     DESCRIBE_PRODUCERS,
     ENDED_TRANSACTIONS,
+    PACKED_IDS,
     /** Off if one of their settings is wrong. */
     QUOTAS,
     /** Off if the native library does not load. */

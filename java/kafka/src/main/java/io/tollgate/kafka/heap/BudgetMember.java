@@ -55,6 +55,7 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("HeapTopClient", budget.diagnostics::topClient);
         beans.attribute("HeapFix", budget.diagnostics::fix);
         beans.attribute("PackedEntries", budget.usage::packedEntries);
+        beans.attribute("PackedTransactionalIds", () -> budget.usage.ids().packed());
         beans.attribute("PackedBytes", budget.usage::packed);
         beans.attribute("StoredEntries", budget.usage::storedEntries);
         beans.attribute("StoreBytes", budget.usage::storeBytes);
@@ -68,6 +69,7 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("HeapNextStepSeconds", budget.forecaster::nextStepInSeconds);
         beans.attribute("Forgotten", budget.loads()::lost);
         beans.attribute("RemovalIdleSeconds", () -> Math.floorDiv(budget.removal.idleMs(), 1_000L));
+        beans.attribute("RemovalHeapBytes", budget.stockLimit::removalHeapBytes);
         beans.attribute("HeapRefusals", guard::refusalsDecided);
         beans.attribute("RefusedForHeap", guard::refusalsSent);
         beans.attribute("HeapSharedAccounts", budget.ledger::sharedAccountUses);

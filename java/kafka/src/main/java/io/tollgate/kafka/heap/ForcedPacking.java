@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
  * Lets tests on real brokers pack entries without a flood. If its system property is set, it
@@ -14,6 +15,9 @@ final class ForcedPacking {
 
     /** Whether all packed entries move to disk, also within the stock limit. */
     private static final boolean MOVES_ALL = Boolean.getBoolean("tollgate.test.store");
+
+    /** Whether half of all lookups of a finished transactional ID race with its packing. */
+    private static final boolean RETIRES = Boolean.getBoolean("tollgate.test.retire");
 
     private static final long TICK_MS = 20;
 
@@ -34,6 +38,15 @@ final class ForcedPacking {
                 plan.pinned(),
                 plan.rateLimitedKinds(),
                 plan.pools());
+    }
+
+    /** Whether each finished transactional ID is packed, whatever the budget. */
+    static boolean packsAll() {
+        return UNPACKED_BYTES != null;
+    }
+
+    static boolean retiresNow() {
+        return RETIRES && ThreadLocalRandom.current().nextBoolean();
     }
 
     static long shorten(long pauseMs, Policy policy) {

@@ -4,6 +4,7 @@ import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.policy.Ledger;
+import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.snapshot.Disks;
@@ -48,6 +49,7 @@ public final class HeapBudget {
     final Jvm jvm;
     final Faults faults = new Faults();
     final Usage usage = new Usage();
+    final StockLimit stockLimit = new StockLimit(usage);
     final Planner planner;
     final Ledger ledger = new Ledger();
     final HeapDiagnostics diagnostics;
@@ -65,8 +67,9 @@ public final class HeapBudget {
 
     private final Parts parts;
     private final Brokers brokers = new Brokers();
-    private final StockLimit stockLimit = new StockLimit(usage);
     private final SnapshotShares shares = new SnapshotShares(stockLimit);
+    private final IdPacker ids;
+    private final IdWalks idWalks;
     private final Merger merger;
     private final LogEvents events;
     private final Disks disks;
@@ -95,6 +98,8 @@ public final class HeapBudget {
         coordinators = new Coordinators(brokers, logs, usage, this::wake, parts);
         UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, coordinators, diagnostics);
         packer = new Packer(jvm, planner, logs, usage, steps);
+        ids = new IdPacker(jvm, planner, usage, stockLimit, steps, faults, this::wake);
+        idWalks = new IdWalks(jvm, stockLimit, faults);
         merger = new Merger(planner, logs, usage, stockLimit);
         refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
         sensors = new Sensors(usage, jvm, steps, planner, parts);
@@ -129,6 +134,7 @@ public final class HeapBudget {
                 brokers,
                 counter,
                 packer,
+                ids,
                 merger,
                 mover,
                 refuser,
@@ -164,8 +170,12 @@ public final class HeapBudget {
     }
 
     private void configured(Settings settings) {
-        shares.configure(Policy.limitsForLoads(settings, jvm.heapBytes(), jvm.workingBytes()));
-        stockLimit.configure(Policy.stockLimit(settings, jvm.heapBytes(), jvm.workingBytes()));
+        Limits loadLimits = Policy.limitsForLoads(settings, jvm.heapBytes(), jvm.workingBytes());
+        shares.configure(loadLimits);
+        stockLimit.configure(
+                Policy.stockLimit(settings, jvm.heapBytes(), jvm.workingBytes()),
+                new StockLimit.StockHeap(
+                        jvm.heapBytes(), settings.kafka().cleanerBytes() + jvm.workingBytes(), loadLimits));
         wake();
     }
 
@@ -244,6 +254,14 @@ public final class HeapBudget {
 
     public LogEvents events() {
         return events;
+    }
+
+    public IdPacker ids() {
+        return ids;
+    }
+
+    public IdWalks idWalks() {
+        return idWalks;
     }
 
     public Merger merger() {

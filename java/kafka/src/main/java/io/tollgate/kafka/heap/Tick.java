@@ -35,6 +35,7 @@ final class Tick {
     private final Brokers brokers;
     private final UsageCounter counter;
     private final Packer packer;
+    private final IdPacker ids;
     private final Merger merger;
     private final Mover mover;
     private final Refuser refuser;
@@ -54,6 +55,7 @@ final class Tick {
             Brokers brokers,
             UsageCounter counter,
             Packer packer,
+            IdPacker ids,
             Merger merger,
             Mover mover,
             Refuser refuser,
@@ -69,6 +71,7 @@ final class Tick {
         this.brokers = brokers;
         this.counter = counter;
         this.packer = packer;
+        this.ids = ids;
         this.merger = merger;
         this.mover = mover;
         this.refuser = refuser;
@@ -91,8 +94,11 @@ final class Tick {
         Policy policy = planner.policy();
         long nowMs = jvm.nowMs();
         counter.countLogs(policy);
+        ids.recount();
+        boolean hasIdsLeft = false;
         if (policy.isOn()) {
             counter.countOtherState(planner.latest(), nowMs);
+            hasIdsLeft = ids.tick(policy);
             sampleIfDue(planner.renew(), nowMs);
             packer.tick(planner.current());
             // The newly packed entries lower the limit on unpacked ones, so more packing may be
@@ -107,7 +113,7 @@ final class Tick {
         steps.tick(policy, jvm.nowMs());
         forecaster.tick(plan, jvm.nowMs());
         boolean hasBacklog = oldProducers.catchUp();
-        return hasBacklog || sensors.isInRound() ? 0 : dueInMs(plan);
+        return hasBacklog || hasIdsLeft || sensors.isInRound() ? 0 : dueInMs(plan);
     }
 
     /**

@@ -26,6 +26,7 @@ final class Hooks {
             case DESCRIBE_PRODUCERS -> List.of(new DescribeHook());
             case FAILED_LOADS -> List.of(new LoaderHook());
             case CLEANER_BUFFER -> List.of(new CleanerHook());
+            case PACKED_IDS -> List.of(new CoordinatorHook());
         };
     }
 }

@@ -9,6 +9,9 @@ import static net.bytebuddy.matcher.ElementMatchers.takesArgument;
 import static net.bytebuddy.matcher.ElementMatchers.takesNoArguments;
 
 import io.tollgate.kafka.broker.Generation;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import net.bytebuddy.ByteBuddy;
@@ -19,6 +22,10 @@ import net.bytebuddy.dynamic.ClassFileLocator;
 import net.bytebuddy.dynamic.scaffold.MethodGraph;
 import net.bytebuddy.dynamic.scaffold.TypeValidation;
 import net.bytebuddy.implementation.Implementation;
+import net.bytebuddy.jar.asm.ClassReader;
+import net.bytebuddy.jar.asm.ClassVisitor;
+import net.bytebuddy.jar.asm.MethodVisitor;
+import net.bytebuddy.jar.asm.Opcodes;
 import net.bytebuddy.matcher.ElementMatcher;
 import net.bytebuddy.pool.TypePool;
 
@@ -27,6 +34,9 @@ import net.bytebuddy.pool.TypePool;
  * declares, so no advice is dropped without a line in the log.
  */
 final class KafkaClassFile {
+    /** The prefix of a Scala lambda's name. The name of its method follows. */
+    private static final String LAMBDA = "$anonfun$";
+
     private final ClassFileLocator files;
     private final TypePool types;
     private final TypeDescription type;
@@ -141,6 +151,37 @@ final class KafkaClassFile {
         if (!areKnown) {
             throw new Unsupported(name() + " has the fields " + fields());
         }
+    }
+
+    /**
+     * A call in the class's code.
+     *
+     * @param caller the method that makes it, or that has the Scala lambda which makes it
+     * @param owner the called class, with slashes
+     */
+    record Call(String caller, String owner, String method) {}
+
+    /** Returns all calls in the class's code. */
+    List<Call> calls() {
+        List<Call> calls = new ArrayList<>();
+        ClassVisitor collector = new ClassVisitor(Opcodes.ASM9) {
+            @Override
+            public MethodVisitor visitMethod(int access, String name, String type, String generic, String[] thrown) {
+                String caller = name.startsWith(LAMBDA) ? name.split("\\$")[2] : name;
+                return new MethodVisitor(Opcodes.ASM9) {
+                    @Override
+                    public void visitMethodInsn(int opcode, String owner, String method, String of, boolean isOpen) {
+                        calls.add(new Call(caller, owner, method));
+                    }
+                };
+            }
+        };
+        try {
+            new ClassReader(files.locate(name()).resolve()).accept(collector, ClassReader.SKIP_DEBUG);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return calls;
     }
 
     void requireAllUsedBy(List<Class<?>> agentClasses) throws Unsupported {

@@ -8,7 +8,6 @@ import static io.tollgate.kafka.pack.PackedEntry.OFFSET_DELTA;
 import static io.tollgate.kafka.pack.PackedEntry.TIME;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -46,8 +45,6 @@ import java.util.List;
 final class BlockFormat {
     static final int MAX_ENTRIES = 128;
 
-    private static final int MAX_NUMBER_BYTES = 10;
-
     // The flags, an entry's first byte: its number of batches, and which optional fields follow.
     private static final int BATCH_COUNT = 0x07;
     /** The value of the {@link #BATCH_COUNT} bits which means that the real count follows. */
@@ -73,7 +70,7 @@ final class BlockFormat {
         for (PackedEntry entry : entries) {
             out.entry(entry);
         }
-        return Arrays.copyOf(out.bytes, out.length);
+        return out.toArray();
     }
 
     /**
@@ -89,7 +86,7 @@ final class BlockFormat {
         for (int row = 0; row < rows.count(); row++) {
             out.row(rows, row);
         }
-        return Arrays.copyOf(out.bytes, out.length);
+        return out.toArray();
     }
 
     /**
@@ -110,7 +107,7 @@ final class BlockFormat {
         for (long id : ids) {
             entries.add(in.entry(id));
         }
-        if (in.position != bytes.length) {
+        if (in.remaining() != 0) {
             throw new DamagedException("a block has bytes after its last entry");
         }
         return entries;
@@ -145,15 +142,13 @@ final class BlockFormat {
         return in.unsigned();
     }
 
-    private static final class Writer {
-        private byte[] bytes;
-        private int length;
+    private static final class Writer extends NumberWriter {
         // The last offset and timestamp of the previous batch, which may be another entry's.
         private long offset;
         private long timeMs;
 
         Writer(int entries) {
-            bytes = new byte[32 + 8 * entries];
+            super(32 + 8 * entries);
         }
 
         void entry(PackedEntry entry) {
@@ -225,46 +220,15 @@ final class BlockFormat {
             long before = at == 0 ? -1 : batches[at - FIELDS + LAST_SEQUENCE];
             return batches[at + LAST_SEQUENCE] - before - 1 - batches[at + OFFSET_DELTA];
         }
-
-        void signed(long value) {
-            unsigned((value << 1) ^ (value >> 63));
-        }
-
-        void unsigned(long value) {
-            byte[] out = ensureCapacity();
-            int at = length;
-            long rest = value;
-            while ((rest & ~0x7fL) != 0) {
-                out[at++] = (byte) (rest | 0x80);
-                rest >>>= 7;
-            }
-            out[at] = (byte) rest;
-            length = at + 1;
-        }
-
-        private void put(int flags) {
-            ensureCapacity()[length++] = (byte) flags;
-        }
-
-        /** Returns the buffer, after growing it if one more number might not fit. */
-        private byte[] ensureCapacity() {
-            if (length + MAX_NUMBER_BYTES > bytes.length) {
-                bytes = Arrays.copyOf(bytes, 2 * bytes.length);
-            }
-            return bytes;
-        }
     }
 
-    private static final class Reader {
-        private final byte[] bytes;
-        private int position;
+    private static final class Reader extends NumberReader {
         // The last offset and timestamp of the previous batch, which may be another entry's.
         private long offset;
         private long timeMs;
 
         Reader(byte[] bytes, int position) {
-            this.bytes = bytes;
-            this.position = position;
+            super(bytes, position);
         }
 
         int count() {
@@ -276,7 +240,7 @@ final class BlockFormat {
             int batchCount = flags & BATCH_COUNT;
             if (batchCount == MANY_BATCHES) {
                 // A batch takes at least two bytes.
-                batchCount = (int) within(unsigned(), 0, (bytes.length - position) / 2, "number of batches");
+                batchCount = (int) within(unsigned(), 0, remaining() / 2, "number of batches");
             }
             long epoch = (flags & HAS_EPOCH) != 0 ? within(signed(), Short.MIN_VALUE, Short.MAX_VALUE, "epoch") : 0;
             int coordinatorEpoch = (flags & HAS_COORDINATOR) != 0 ? asInt(signed(), "coordinator epoch") : NONE;
@@ -306,38 +270,6 @@ final class BlockFormat {
                 throw new DamagedException("a block's " + name + " is " + value + ", and not " + min + " to " + max);
             }
             return value;
-        }
-
-        private long signed() {
-            long value = unsigned();
-            return (value >>> 1) ^ -(value & 1);
-        }
-
-        long unsigned() {
-            // Most numbers take one byte, and entering the loop would cost more than reading it.
-            if (position < bytes.length && bytes[position] >= 0) {
-                return bytes[position++];
-            }
-            return unsignedOfManyBytes();
-        }
-
-        private long unsignedOfManyBytes() {
-            long value = 0;
-            for (int shift = 0; shift < Long.SIZE && position < bytes.length; shift += 7) {
-                byte next = bytes[position++];
-                value |= (next & 0x7fL) << shift;
-                if (next >= 0) {
-                    return value;
-                }
-            }
-            throw new DamagedException("a number in a block does not end");
-        }
-
-        private int next() {
-            if (position == bytes.length) {
-                throw new DamagedException("a block ends too early");
-            }
-            return bytes[position++] & 0xff;
         }
     }
 }

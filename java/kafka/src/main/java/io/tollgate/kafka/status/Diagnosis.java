@@ -32,6 +32,7 @@ final class Diagnosis {
     static Row of(String broker, Reading reading) {
         Diagnosis diagnosis = new Diagnosis(reading);
         diagnosis.checkHeap();
+        diagnosis.checkRemoval();
         diagnosis.checkQuotas();
         diagnosis.checkAgent();
         String next = diagnosis.next.isEmpty() ? null : String.join(" ", diagnosis.next);
@@ -66,7 +67,7 @@ final class Diagnosis {
         } else if (reading.count("StoredEntries") > 0) {
             now.add("keeps producers on disk");
             warnOfLeak();
-        } else if (reading.count("PackedEntries") > 0) {
+        } else if (reading.count("PackedEntries") + reading.count("PackedTransactionalIds") > 0) {
             now.add("keeps producers packed");
             advise(Health.OK, fix());
         } else {
@@ -79,6 +80,14 @@ final class Diagnosis {
         if (seconds != null && seconds < SOON_SECONDS && reading.count("HeapStep") == 0) {
             now.add("limit in about " + time(seconds));
             warnOfLeak();
+        }
+    }
+
+    private void checkRemoval() {
+        long bytes = reading.count("RemovalHeapBytes");
+        if (bytes > 0) {
+            now.add("has more transactional IDs than a stock broker could load");
+            advise(Health.WARNING, "Without the agent, this broker needs -Xmx" + ((bytes >> 20) + 1) + "m.");
         }
     }
 

@@ -154,6 +154,33 @@ class ChangedKafkaTest {
         assertOneLine("Tollgate does not bound ended transactions", "completeTxn");
     }
 
+    static Stream<Arguments> changesThatBreakPackedIds() {
+        String id = "org.apache.kafka.coordinator.transaction.TransactionMetadata";
+        String manager = "kafka.coordinator.transaction.TransactionStateManager";
+        return Stream.of(
+                argumentSet(
+                        "a retired ID looks usable",
+                        id,
+                        "pendingTransitionInProgress",
+                        call("isPresent", "isEmpty"),
+                        "does not show a retired ID"),
+                argumentSet("no expiry", id, "prepareDead", removed(), "prepareDead"),
+                argumentSet(
+                        "a further walk",
+                        manager,
+                        "shutdown",
+                        call("clear", "metadataPerTransactionalId"),
+                        "shutdown uses the IDs in an unknown way"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("changesThatBreakPackedIds")
+    void transactional_ids_stay_unpacked_and_the_log_says_why(
+            String owner, String method, UnaryOperator<MethodVisitor> edit, String why) throws Exception {
+        new ChangedKafka(owner, method, edit).run(Inside.class, "onlyPackedIdsAreOff", folder);
+        assertOneLine("Tollgate does not pack transactional IDs", why);
+    }
+
     @Test
     void packing_needs_no_transaction_coordinator() throws Exception {
         new ChangedKafka("kafka.server.KafkaApis", "txnCoordinator", removed())
@@ -213,6 +240,10 @@ class ChangedKafkaTest {
 
         static void onlyDescribingIsOff(Path folder) {
             assertEquals("describe-producers", partsOffAfterStart());
+        }
+
+        static void onlyPackedIdsAreOff(Path folder) {
+            assertEquals("packed-ids", partsOffAfterStart());
         }
 
         static void onlyMergingIsOff(Path folder) {

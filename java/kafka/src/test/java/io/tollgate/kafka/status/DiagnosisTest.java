@@ -15,6 +15,7 @@ class DiagnosisTest {
             HeapLimitPercent=69                       | OK       | watches                        |
             HeapLimitPercent=70                       | WARNING  | watches                        | Reuse the producer.
             PackedEntries=9                           | OK       | keeps producers packed         | Reuse
+            PackedTransactionalIds=9                  | OK       | keeps producers packed         | Reuse
             HeapNextStepSeconds=259200                | OK       | watches                        |
             HeapNextStepSeconds=10800                 | WARNING  | watches; limit in about 3 h    | Reuse
             HeapNextStepSeconds=0                     | WARNING  | watches; limit in about 1 min  | Reuse
@@ -50,6 +51,13 @@ class DiagnosisTest {
         Row row = Diagnosis.of("b", new Reading(FakeBean.attributes(changes), 1));
         assertEquals(Health.WARNING, row.health());
         assertEquals("watches; " + verb + " 1 user by quota", row.now());
+    }
+
+    @Test
+    void ids_that_a_stock_broker_could_not_load_are_a_warning_that_names_the_heap() {
+        Row row = Diagnosis.of("b", new Reading(FakeBean.attributes("RemovalHeapBytes=314572000"), 0));
+        assertEquals(Health.WARNING, row.health());
+        assertTrue(row.next().contains("Without the agent, this broker needs -Xmx300m"), row.next());
     }
 
     @Test

@@ -6,7 +6,7 @@ import java.util.function.ToLongFunction;
 /**
  * A number of bytes for each {@link Kind} of state. Immutable.
  *
- * <p><i>Transaction state</i> is what cannot be packed: open transactions and
+ * <p><i>Transaction state</i> is what cannot move to disk: open transactions and
  * transactional IDs. <i>Incompressible</i> state is what cannot be compressed any further: packed
  * entries and transaction state.
  */

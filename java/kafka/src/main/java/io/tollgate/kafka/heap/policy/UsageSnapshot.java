@@ -5,7 +5,7 @@ package io.tollgate.kafka.heap.policy;
  *
  * @param current the bytes of heap that the broker's state takes now
  * @param afterFailover those bytes, plus the transaction state that this broker would load if other
- *     coordinators failed
+ *     coordinators failed. Finished transactional IDs count with their packed size
  * @param indexBytes the part of {@link Kind#PACKED} that is the index of the entries on disk
  * @param recentUnpacks how many lookups had to unpack an entry within {@link
  *     Plan#WORKING_SET_WINDOW_MS}

@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Measures the heap that the transaction coordinators take for transactional IDs and open
  * transactions.
  *
- * <p>A <i>measurement</i> visits every transactional ID, because clients decide how large each one
+ * <p>A <i>measurement</i> visits every unpacked ID, because clients decide how large each one
  * is. That takes time, so the pause between two measurements grows with the number of IDs. There is
  * a normal pause, and a short one for when the state is changing quickly.
  */
@@ -44,6 +44,7 @@ public final class Coordinators {
     // Only the background thread uses these fields.
     private long ids;
     private long measuredIds;
+    private int measuredPartitions;
     private long measuredMs = Long.MIN_VALUE / 2;
     private double measuredFactor = 1;
     private boolean hasFailed;
@@ -96,13 +97,18 @@ public final class Coordinators {
                 count = count.and(one.count());
             }
             ids = count.ids();
-            if (dueInMs(plan, nowMs) == 0 || nowMs - measuredMs >= ids / IDS_PER_PAUSE_MS) {
+            // The usage has the IDs of a partition from the start of its load.
+            int led = Math.max(count.partitions(), usage.idMaps());
+            if (led != measuredPartitions
+                    || dueInMs(plan, nowMs) == 0
+                    || nowMs - measuredMs >= ids / IDS_PER_PAUSE_MS) {
                 measure(all, plan.policy().allows(Capability.PACK) && plan.isOverBudget());
                 measuredIds = ids;
+                measuredPartitions = led;
                 measuredMs = nowMs;
                 // Compute the factor together with the bytes. Otherwise a leader change would seem
                 // to double the state.
-                measuredFactor = ids == 0 ? 1 : failoverFactor(count.partitions());
+                measuredFactor = ids + usage.ids().packed() == 0 ? 1 : failoverFactor(led);
             }
             return measuredFactor;
         } catch (ReflectiveOperationException | ClassCastException e) {
@@ -126,7 +132,7 @@ public final class Coordinators {
 
     private void measure(List<Coordinator> all, boolean freesTables) throws ReflectiveOperationException {
         announcedBytes.set(0);
-        Bytes bytes = new Bytes(0, 0);
+        Bytes bytes = new Bytes(0, 0, 0);
         for (Coordinator one : all) {
             bytes = bytes.and(one.measure(freesTables));
         }

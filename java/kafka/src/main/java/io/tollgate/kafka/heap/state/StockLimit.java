@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.state;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.Plan;
 
 /**
  * Tells whether a broker without the agent could hold this broker's producer state. The most that
@@ -16,8 +17,24 @@ import io.tollgate.kafka.heap.policy.Limits;
  * loses nothing. A wrong no would silently cost that start its producers.
  */
 public final class StockLimit {
+    /**
+     * The heap as a broker without the agent would have it, in bytes. No mode changes it.
+     *
+     * @param reserved the log cleaner's buffer and the broker's working memory
+     * @param loadLimits the thresholds that apply to a restart
+     */
+    public record StockHeap(long max, long reserved, Limits loadLimits) {
+        long available() {
+            return Math.max(max - reserved, loadLimits.budget());
+        }
+    }
+
+    /** The factor by which a heap must exceed its state, so that the garbage collector has room. */
+    private static final double COLLECTOR_FACTOR = 1.5;
+
     private final Usage usage;
     private volatile long limitBytes = Long.MAX_VALUE;
+    private volatile StockHeap heap = new StockHeap(Long.MAX_VALUE, 0, new Limits(0, 0, 0));
 
     /**
      * Whether the limit was exceeded when shutdown began, or null before that. During shutdown the
@@ -32,8 +49,9 @@ public final class StockLimit {
     }
 
     /** Sets the limit of a broker that starts or runs. */
-    public void configure(long bytes) {
+    public void configure(long bytes, StockHeap stockHeap) {
         limitBytes = bytes;
+        heap = stockHeap;
         wasExceededAtStop = null;
         wasExceededInLoad = false;
     }
@@ -66,9 +84,46 @@ public final class StockLimit {
 
     /** Returns the least heap that producer state would take without the agent, in bytes. */
     private long stockBytes(long furtherEntries) {
+        // The smallest transactional ID takes about as much as the smallest entry.
+        long packableIds = usage.ids().bytesAsUnpacked(ObjectSizes.HERE.smallEntry());
+        long otherIds = usage.current(Kind.TRANSACTIONAL_IDS) - usage.idBytes();
+        return entryBytes(furtherEntries) + usage.current(Kind.TRANSACTIONS) + packableIds + otherIds;
+    }
+
+    private long entryBytes(long furtherEntries) {
         long entries = usage.current(Kind.UNPACKED) / Limits.ENTRY_BYTES + usage.packedEntries() + furtherEntries;
-        return entries * ObjectSizes.HERE.smallEntry()
-                + usage.current(Kind.TRANSACTIONS)
-                + usage.current(Kind.TRANSACTIONAL_IDS);
+        return entries * ObjectSizes.HERE.smallEntry();
+    }
+
+    /** Whether the transactional IDs alone would reach the refusal threshold if none were packed. */
+    public boolean isHalfFullOfIds() {
+        return usage.ids().bytesAsUnpacked(ObjectSizes.HERE.transactionalId()) > heap.loadLimits.refusalThreshold();
+    }
+
+    /** Returns the bytes of packed transactional IDs that may always be unpacked at once. */
+    public long slackBytes() {
+        return Plan.slackOf(heap.loadLimits);
+    }
+
+    /**
+     * Returns the heap that the packed IDs may take in a response to ListTransactions, in bytes.
+     * That is twice what a stock broker would have free, because its response shares the names with
+     * its IDs, and ours copies them. It is never more than this broker has free.
+     */
+    public long listBytes() {
+        long stockFree = heap.available() - stockBytes(0);
+        return Math.max(slackBytes(), Math.min(2 * stockFree, heap.available() - usage.all()));
+    }
+
+    /**
+     * Returns the maximum heap in bytes that a broker without the agent needs to load the
+     * transactional IDs, also in a failover. It is 0 if this broker's heap is enough.
+     */
+    public long removalHeapBytes() {
+        // Beyond the limit, Kafka's snapshots have only a budget of entries.
+        long entries = Math.min(entryBytes(0), isExceeded() ? heap.loadLimits.budget() : Long.MAX_VALUE);
+        long bytes = usage.idsAsUnpacked() + usage.current(Kind.TRANSACTIONS) + entries;
+        boolean fits = usage.ids().packed() == 0 || bytes <= heap.available();
+        return fits ? 0 : heap.reserved + (long) (COLLECTOR_FACTOR * bytes);
     }
 }

@@ -1,12 +1,14 @@
 package io.tollgate.kafka.heap.state;
 
 import io.tollgate.kafka.broker.Coordinator.Bytes;
+import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.StoreState;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.state.TrackedLog.Packed;
+import io.tollgate.kafka.ids.IdTotals;
 import io.tollgate.kafka.jvm.GuardedBy;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
@@ -45,6 +47,13 @@ public final class Usage {
      * The transaction coordinator's bytes, by {@link Kind#ordinal}. They are not in {@link #bytes}.
      */
     private final AtomicLongArray inCoordinator = new AtomicLongArray(Kind.ALL.size());
+
+    /** The transactional IDs in maps that can pack. They are not in {@link #inCoordinator}. */
+    private volatile IdTotals ids = IdTotals.NONE;
+    /** The number of those maps, with one that is loading. */
+    private volatile int idMaps;
+    /** The number of those IDs that cannot be packed now. */
+    private volatile long unfinishedIds;
 
     private final AtomicLong packedEntries = new AtomicLong();
     private final AtomicLong storedEntries = new AtomicLong();
@@ -125,13 +134,40 @@ public final class Usage {
         unpacks.incrementAndGet();
     }
 
+    /** Counts a new transactional ID, unless its map does that. */
     void addTransactionalId(long idBytes) {
-        inCoordinator.addAndGet(Kind.TRANSACTIONAL_IDS.ordinal(), idBytes);
+        if (idMaps == 0) {
+            inCoordinator.addAndGet(Kind.TRANSACTIONAL_IDS.ordinal(), idBytes);
+        }
+    }
+
+    public void setIds(IdTotals totals, int maps) {
+        ids = totals;
+        idMaps = maps;
+    }
+
+    public IdTotals ids() {
+        return ids;
+    }
+
+    int idMaps() {
+        return idMaps;
+    }
+
+    /** Returns the bytes of heap that {@link #ids} take. */
+    public long idBytes() {
+        return ids.bytes(ObjectSizes.HERE.transactionalId());
+    }
+
+    /** Returns the bytes that {@link #ids} would take after a failover, if none were packed. */
+    public long idsAsUnpacked() {
+        return (long) (ids.bytesAsUnpacked(ObjectSizes.HERE.transactionalId()) * readings.failoverFactor);
     }
 
     void setCoordinator(Bytes measured) {
         inCoordinator.set(Kind.TRANSACTIONAL_IDS.ordinal(), measured.ofIds());
         inCoordinator.set(Kind.TRANSACTIONS.ordinal(), measured.ofTransactions());
+        unfinishedIds = measured.unfinishedIds();
     }
 
     public void set(TickReadings ofTick) {
@@ -174,11 +210,18 @@ public final class Usage {
     }
 
     private long afterFailover(Kind kind) {
-        return bytes.get(kind.ordinal()) + (long) (inCoordinator(kind) * readings.failoverFactor);
+        long pinned = inCoordinator.get(kind.ordinal()) + (kind == Kind.TRANSACTIONAL_IDS ? idsAsPacked() : 0);
+        return bytes.get(kind.ordinal()) + (long) (pinned * readings.failoverFactor);
+    }
+
+    /** Returns the bytes that {@link #ids} are expected to take if all finished ones are packed. */
+    private long idsAsPacked() {
+        return ids.bytes(IdTotals.PACKED_BYTES)
+                + unfinishedIds * (ObjectSizes.HERE.transactionalId() - IdTotals.PACKED_BYTES);
     }
 
     public long inCoordinator(Kind kind) {
-        return inCoordinator.get(kind.ordinal());
+        return inCoordinator.get(kind.ordinal()) + (kind == Kind.TRANSACTIONAL_IDS ? idBytes() : 0);
     }
 
     public long packed() {

@@ -196,6 +196,7 @@ public final class HeapDiagnostics {
     Kind causeOf(Step step) {
         return switch (step) {
             case PACK -> causeOfPacking(usage.snapshot().afterFailover());
+            case PACK_IDS -> Kind.TRANSACTIONAL_IDS;
             case MOVE -> Kind.PACKED;
             case EXPIRE_SENSORS -> Kind.SENSORS;
             case REFUSE -> gauge().kind();

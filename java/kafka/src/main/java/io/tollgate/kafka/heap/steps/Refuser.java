@@ -97,7 +97,7 @@ public final class Refuser {
      * charges nothing, and returns the milliseconds to wait.
      */
     public long openInLogs(Requester requester, List<Opening> openings, long nowMs) {
-        return open(requester, openings, ObjectSizes.HERE.openTransaction(), nowMs);
+        return open(requester, openings, ObjectSizes.HERE.openTransaction(), 0, nowMs);
     }
 
     public long openInCoordinator(Requester requester, List<Opening> openings, long nowMs) {
@@ -106,13 +106,16 @@ public final class Refuser {
         List<Opening> apart = openings.stream()
                 .map(one -> new Opening(one.producerId(), one.topic(), ~one.partition()))
                 .toList();
-        return open(requester, apart, ObjectSizes.HERE.partition(), nowMs);
+        // An open transaction also keeps its ID unpacked.
+        long idBytes = usage.ids().packed() > 0 ? ObjectSizes.HERE.transactionalId() : 0;
+        return open(requester, apart, ObjectSizes.HERE.partition(), idBytes, nowMs);
     }
 
-    private long open(Requester requester, List<Opening> openings, long bytesEach, long nowMs) {
+    private long open(Requester requester, List<Opening> openings, long bytesEach, long bytesOnce, long nowMs) {
         List<Opening> uncharged =
                 openings.stream().filter(one -> !charged.contains(one)).toList();
-        Amounts amounts = Amounts.NONE.plus(Kind.TRANSACTIONS, uncharged.size() * bytesEach);
+        long bytes = uncharged.isEmpty() ? 0 : bytesOnce + uncharged.size() * bytesEach;
+        Amounts amounts = Amounts.NONE.plus(Kind.TRANSACTIONS, bytes);
         long waitMs = waitMs(requester, amounts, nowMs);
         if (waitMs == 0 && !uncharged.isEmpty()) {
             charge(requester, Member.of(requester.client()), amounts, nowMs);

@@ -35,6 +35,7 @@ public final class StepReporter {
      */
     enum Step {
         PACK(0, Capability.PACK, "pack", "producers", "entry", "entries"),
+        PACK_IDS(0, Capability.PACK, "pack", "transactional IDs", "ID", "IDs"),
         EXPIRE_SENSORS(0, Capability.PACK, "expire", "idle sensors of client quotas", "sensor", "sensors"),
         MOVE(0, Capability.PACK, "move", "producers to disk", "entry", "entries"),
         REFUSE(REFUSING, Capability.REFUSE, "refuse", "new producers", "request", "requests");
@@ -136,6 +137,11 @@ public final class StepReporter {
         active.count += count;
     }
 
+    /** Notes that transactional IDs were packed, or would be in another mode. */
+    public void packedIds(long ids, long nowMs) {
+        needed(Step.PACK_IDS, planner.policy(), 0, ids, nowMs);
+    }
+
     /** Notes that entries were moved to disk. */
     public void moved(long entries, long nowMs) {
         Policy policy = planner.policy();
@@ -166,7 +172,7 @@ public final class StepReporter {
         // Refusals began at 100 %, although the state may have shrunk again by now.
         long percent = step.number > 0 ? 100 : diagnostics.gauge().percent();
         // The gauge leaves out unpacked entries, so it can show 0 % beside a large size.
-        String when = isTaken && step == Step.PACK ? " after packing" : "";
+        String when = isTaken && (step == Step.PACK || step == Step.PACK_IDS) ? " after packing" : "";
         String risk = isTaken ? riskOf(step, usedBytes) : "In this mode, it can fill the heap.";
         Kind cause = diagnostics.causeOf(step);
         return what + " " + step.whom + ": " + StepMessages.gauge(percent) + when + ". " + risk + " "
@@ -176,6 +182,7 @@ public final class StepReporter {
     private String riskOf(Step step, long usedBytes) {
         return switch (step) {
             case PACK -> "It took " + StepMessages.megabytes(usedBytes) + " before packing, which loses nothing.";
+            case PACK_IDS -> "That loses nothing.";
             case EXPIRE_SENSORS -> "Only metrics of idle clients are lost.";
             case MOVE -> "Nothing is lost, but a broker without the agent could no longer hold them.";
             case REFUSE -> "Messages and transactions of the heaviest clients can fail.";

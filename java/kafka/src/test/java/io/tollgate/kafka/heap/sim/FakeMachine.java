@@ -207,7 +207,7 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     @Override
     public Bytes measure(boolean freesTables) {
         measurements++;
-        return new Bytes(FakeLog.PACKED_BYTES * transactionalIds, partitionBytes);
+        return new Bytes(FakeLog.PACKED_BYTES * transactionalIds, partitionBytes, 0);
     }
 
     @Override

@@ -133,7 +133,7 @@ final class Leader extends FakeBroker implements HeapAdapter, Coordinator, Quota
 
     @Override
     public Bytes measure(boolean freesTables) {
-        return new Bytes(0, 0);
+        return new Bytes(0, 0, 0);
     }
 
     @Override

@@ -1,0 +1,192 @@
+package io.tollgate.kafka.heap;
+
+import io.tollgate.kafka.broker.KafkaStateManager;
+import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Plan;
+import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.StockLimit;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.StepReporter;
+import io.tollgate.kafka.ids.Holds;
+import io.tollgate.kafka.ids.IdForm;
+import io.tollgate.kafka.ids.IdMap;
+import io.tollgate.kafka.ids.IdTotals;
+import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.log.Faults;
+import io.tollgate.kafka.log.Lasting;
+import java.lang.ref.WeakReference;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/**
+ * Counts the coordinators' transactional IDs, and decides when they are packed.
+ *
+ * <p>All finished IDs are packed while producer state without packing would exceed the budget. A
+ * lookup unpacks an ID in a small fraction of a transaction's time, so no working set is kept.
+ *
+ * <p>In a mode that does not pack, a load still packs IDs that would take half of the heap. If it
+ * ran out of memory, Kafka would serve the IDs that it has got so far, and lose open transactions.
+ */
+public final class IdPacker implements IdMap.Owner {
+    /** The most IDs that one tick packs, so that its other work does not wait long. */
+    private static final int MAX_IDS_PER_TICK = 65_536;
+
+    /** A map and its coordinator. They are weak, because no tick drops them in mode off. */
+    private record Tracked(WeakReference<IdMap> map, WeakReference<Object> manager) {}
+
+    private final Jvm jvm;
+    private final Planner planner;
+    private final Usage usage;
+    private final StockLimit stockLimit;
+    private final StepReporter steps;
+    private final Faults faults;
+    private final Runnable wakeBackgroundThread;
+
+    private final Holds holds = new Holds();
+    /** The maps that are served or loading, in the order of their loads. */
+    private final List<Tracked> tracked = new CopyOnWriteArrayList<>();
+
+    private final Lasting againstMode = new Lasting();
+    private volatile boolean packs;
+    private volatile boolean packsInAnyMode;
+    /** The number of packed IDs after the latest tick. Only the background thread uses it. */
+    private long reportedIds;
+
+    IdPacker(
+            Jvm jvm,
+            Planner planner,
+            Usage usage,
+            StockLimit stockLimit,
+            StepReporter steps,
+            Faults faults,
+            Runnable wakeBackgroundThread) {
+        this.jvm = jvm;
+        this.planner = planner;
+        this.usage = usage;
+        this.stockLimit = stockLimit;
+        this.steps = steps;
+        this.faults = faults;
+        this.wakeBackgroundThread = wakeBackgroundThread;
+    }
+
+    /** Returns the map for a partition that begins to load. */
+    public IdMap newMap(KafkaStateManager manager, IdForm form) {
+        IdMap map = new IdMap(form, holds, this);
+        tracked.add(new Tracked(new WeakReference<>(map), new WeakReference<>(manager.manager())));
+        try {
+            recount();
+            wakeBackgroundThread.run();
+        } catch (Throwable e) {
+            // The load must go on, or the partition would have no coordinator.
+            failed(e);
+        }
+        return map;
+    }
+
+    /** Stops counting the maps that Kafka has dropped, and counts the others. */
+    void recount() {
+        List<Tracked> all = List.copyOf(tracked);
+        while (!all.isEmpty()) {
+            Object manager = all.get(0).manager.get();
+            removeDropped(
+                    manager,
+                    all.stream().filter(one -> one.manager.refersTo(manager)).toList());
+            all = all.stream().filter(one -> one.manager.get() != manager).toList();
+        }
+        holds.releaseEndedThreads();
+        resized();
+    }
+
+    /** Removes those of a coordinator's maps that it neither serves nor loads. */
+    private void removeDropped(Object manager, List<Tracked> own) {
+        try {
+            // A load that ends between these two calls is among the served maps.
+            boolean isLoading = manager != null && new KafkaStateManager(manager).isLoading();
+            List<IdMap> served = manager == null ? List.of() : new KafkaStateManager(manager).maps();
+            // One thread loads the partitions in turn, so only the newest map can be loading.
+            for (Tracked one : isLoading ? own.subList(0, own.size() - 1) : own) {
+                if (served.stream().noneMatch(one.map::refersTo)) {
+                    tracked.remove(one);
+                }
+            }
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    @Override
+    public void resized() {
+        boolean hasBegun;
+        // Under this lock, an older sum cannot replace a newer one.
+        synchronized (this) {
+            IdTotals sum = IdTotals.NONE;
+            for (Tracked one : tracked) {
+                IdMap map = one.map.get();
+                sum = map == null ? sum : sum.and(map.totals());
+            }
+            usage.setIds(sum, tracked.size());
+            Policy policy = planner.policy();
+            boolean isNeeded = policy.allows(Capability.PACK) && (isOverBudget(policy) || ForcedPacking.packsAll());
+            hasBegun = isNeeded && !packs;
+            packs = isNeeded;
+            packsInAnyMode = !policy.allows(Capability.PACK) && stockLimit.isHalfFullOfIds();
+        }
+        planner.check();
+        if (hasBegun) {
+            wakeBackgroundThread.run();
+        }
+        if (packsInAnyMode && usage.ids().packed() > 0 && againstMode.isNews(jvm.nowMs())) {
+            AgentLog.warn("Tollgate packs transactional IDs in spite of its settings, because those in"
+                    + " __transaction_state would fill the heap. That loses nothing."
+                    + " Set producer.id.quota.mode = pack");
+        }
+    }
+
+    /** Whether the IDs take more than the slack, and all state more than the budget, if unpacked. */
+    private boolean isOverBudget(Policy policy) {
+        long idBytes = usage.idsAsUnpacked();
+        return policy.isOn()
+                && idBytes > Plan.slackOf(policy.limits())
+                && usage.allAsUnpacked() - usage.idBytes() + idBytes
+                        > policy.limits().budget();
+    }
+
+    @Override
+    public boolean mustPack(boolean inAnyMode) {
+        return packs || inAnyMode && packsInAnyMode;
+    }
+
+    /**
+     * Packs the IDs that no request or load has packed, and reports the step. Returns whether more
+     * may be left. Only the background thread calls it.
+     */
+    boolean tick(Policy policy) {
+        int count = 0;
+        if (ForcedPacking.packsAll()) {
+            holds.releaseUnchanged();
+        }
+        for (Tracked one : packs ? tracked : List.<Tracked>of()) {
+            IdMap map = one.map.get();
+            count += map == null ? 0 : map.packFinished(MAX_IDS_PER_TICK - count);
+        }
+        resized();
+        long newlyPacked = usage.ids().packed() - reportedIds;
+        reportedIds += newlyPacked;
+        if (policy.allows(Capability.PACK) ? newlyPacked > 0 : isOverBudget(policy)) {
+            steps.packedIds(Math.max(0, newlyPacked), jvm.nowMs());
+        }
+        return count == MAX_IDS_PER_TICK;
+    }
+
+    @Override
+    public void failed(Throwable cause) {
+        faults.add(cause);
+    }
+
+    @Override
+    public boolean forcesRace() {
+        return ForcedPacking.retiresNow();
+    }
+}

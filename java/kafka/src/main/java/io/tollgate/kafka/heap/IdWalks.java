@@ -1,0 +1,72 @@
+package io.tollgate.kafka.heap;
+
+import io.tollgate.kafka.broker.KafkaIdList;
+import io.tollgate.kafka.broker.KafkaStateManager;
+import io.tollgate.kafka.heap.state.StockLimit;
+import io.tollgate.kafka.ids.IdExpiry;
+import io.tollgate.kafka.ids.IdMap;
+import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.log.Faults;
+import io.tollgate.kafka.log.Lasting;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.WeakHashMap;
+
+/** Runs Kafka's expiry and ListTransactions over packed transactional IDs, in bounded memory. */
+public final class IdWalks {
+    /** The pause between two rounds of an expiry, in milliseconds. */
+    private static final long ROUND_PAUSE_MS = 20;
+
+    private final Jvm jvm;
+    private final StockLimit stockLimit;
+    private final Faults faults;
+    private final Lasting shortened = new Lasting();
+    /** Kafka's managers with a pass under way. It is weak, because a shutdown drops their tasks. */
+    private final Set<Object> expiring = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    IdWalks(Jvm jvm, StockLimit stockLimit, Faults faults) {
+        this.jvm = jvm;
+        this.stockLimit = stockLimit;
+        this.faults = faults;
+    }
+
+    /** Begins a pass over a coordinator's packed IDs, unless one is under way. */
+    public void expire(KafkaStateManager manager) throws ReflectiveOperationException {
+        List<IdMap> maps = manager.maps();
+        IdExpiry pass = new IdExpiry(maps, manager.expiredMs());
+        if (maps.stream().anyMatch(map -> map.totals().packed() > 0) && expiring.add(manager.manager())) {
+            round(manager, pass);
+        }
+    }
+
+    private void round(KafkaStateManager manager, IdExpiry pass) {
+        try {
+            if (pass.round(manager.maps(), stockLimit.slackBytes(), manager::expire) && !manager.isShuttingDown()) {
+                manager.schedule("tollgate-id-expiration", () -> round(manager, pass), ROUND_PAUSE_MS);
+                return;
+            }
+        } catch (Throwable e) {
+            faults.add(e);
+        }
+        expiring.remove(manager.manager());
+    }
+
+    /** Returns the response to ListTransactions, or null if Kafka's own code is to reject it. */
+    public Object list(KafkaStateManager manager, Object[] filters) {
+        try {
+            KafkaIdList list = new KafkaIdList(manager, filters, stockLimit.listBytes());
+            Object response = list.build();
+            if (!list.isComplete() && shortened.isNews(jvm.nowMs())) {
+                AgentLog.warn("Tollgate shortens a response to ListTransactions, which would fill the heap. It has all"
+                        + " open transactions, but not all finished ones. Filter by state, producer ID or name");
+            }
+            return response;
+        } catch (Throwable e) {
+            // Kafka's own code would leave out the packed IDs without a word.
+            faults.add(e);
+            return KafkaIdList.failure();
+        }
+    }
+}
