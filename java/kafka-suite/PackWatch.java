@@ -19,13 +19,14 @@ import org.junit.platform.launcher.TestIdentifier;
 final class PackWatch implements TestExecutionListener {
     private static final long EVERY_MS = 20;
     private static final String[] COUNTERS = {"Unpacked", "StoreWrittenBytes", "Forgotten", "HeapRefusals", "Faults"};
-    private static final String[] GAUGES = {"PackedEntries", "StoredEntries", "StoreBlocked"};
+    private static final String[] GAUGES = {"PackedEntries", "StoredEntries", "StoreBlocked", "PackedTransactionalIds"};
 
     private final MBeanServer server = ManagementFactory.getPlatformMBeanServer();
     private final Map<String, Long> latest = new TreeMap<>();
     private final Map<String, Long> totals = new TreeMap<>();
     private final Thread thread = new Thread(this::run, "pack-watch");
     private boolean sawStored;
+    private boolean sawPackedIds;
 
     /** Call it before the first test. Kafka's tests complain of threads that begin later. */
     void start() {
@@ -47,6 +48,7 @@ final class PackWatch implements TestExecutionListener {
     private synchronized void read() {
         try {
             sawStored |= highest("StoredEntries") > 0;
+            sawPackedIds |= highest("PackedTransactionalIds") > 0;
             for (String gauge : GAUGES) {
                 totals.merge(gauge, highest(gauge), Math::max);
             }
@@ -80,7 +82,9 @@ final class PackWatch implements TestExecutionListener {
     public synchronized void executionFinished(TestIdentifier test, TestExecutionResult result) {
         if (test.isTest()) {
             totals.merge("TestsThatStored", sawStored ? 1L : 0L, Long::sum);
+            totals.merge("TestsThatPackedIds", sawPackedIds ? 1L : 0L, Long::sum);
             sawStored = false;
+            sawPackedIds = false;
         }
     }
 

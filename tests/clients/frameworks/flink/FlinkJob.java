@@ -1,5 +1,8 @@
 package io.tollgate.clients;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.apache.flink.api.common.eventtime.WatermarkStrategy;
 import org.apache.flink.api.common.serialization.SimpleStringSchema;
 import org.apache.flink.api.common.typeinfo.Types;
@@ -24,7 +27,7 @@ public final class FlinkJob {
     public static void main(String[] arguments) throws Exception {
         String topic = arguments[1];
         DataGeneratorSource<String> numbers = new DataGeneratorSource<>(
-                String::valueOf,
+                number -> textOf(number, topic),
                 Long.parseLong(arguments[2]),
                 RateLimiterStrategy.perCheckpoint(RECORDS_PER_CHECKPOINT),
                 Types.STRING);
@@ -43,6 +46,14 @@ public final class FlinkJob {
         }
         job.execute(topic);
         System.exit(0);
+    }
+
+    /** Returns a record. It fails once for each time that somebody creates the file TOPIC.fail. */
+    private static String textOf(long number, String topic) throws IOException {
+        if (Files.deleteIfExists(Path.of(topic + ".fail"))) {
+            throw new IOException("this failure was asked for");
+        }
+        return Long.toString(number);
     }
 
     private static KafkaSink<String> atLeastOnce(String bootstrap, String topic, int deliveryTimeoutMs) {

@@ -1,5 +1,6 @@
 package io.tollgate.measure;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +10,7 @@ import io.tollgate.it.agent.Quota;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Ports;
+import io.tollgate.it.broker.Relay;
 import io.tollgate.it.client.ClientProgram;
 import io.tollgate.it.client.ClientRun;
 import io.tollgate.it.client.Log;
@@ -37,6 +39,7 @@ class ClientLibraries {
     private static final ClientProgram.Load FEWER_ACKS = new ClientProgram.Load(40, 5, 20);
     private static final ClientProgram.Load CROWD = new ClientProgram.Load(20, 10, 20);
     private static final ClientProgram.Load LONG_WAIT = new ClientProgram.Load(12, 3, 12);
+    private static final ClientProgram.Load RETIRED = new ClientProgram.Load(6, 4, 6);
     private static final List<String> PROGRAMS = List.of(
             "kafka-clients-4.4.0",
             "kafka-clients-2.8.2",
@@ -208,6 +211,30 @@ class ClientLibraries {
             assertFalse(run.refused().containsKey(Errors.REQUEST_TIMED_OUT.name()), "they wait when they start");
             assertEquals(0, Guarded.total(broker, "Faults"));
         });
+    }
+
+    /**
+     * Only a finished ID is packed, so only a repeated EndTxn can meet a retired one. A relay loses
+     * the first response to each EndTxn, and the agent forces the race in half of all lookups.
+     */
+    @TestFactory
+    Stream<DynamicTest> a_repeated_end_of_a_transaction_survives_a_retired_id() throws Exception {
+        LostEnds lost = new LostEnds();
+        Relay relay = new Relay(clientId -> "127.0.0.1", lost::filter);
+        BrokerProcess packing = relay.start(Guarded.broker("clients-packed")
+                .kafka(KAFKA)
+                .jvmArgument("-Dtollgate.test.unpacked.bytes=0")
+                .jvmArgument("-Dtollgate.test.retire=true"));
+        return each(PROGRAMS, program -> {
+                    int before = lost.retired();
+                    ClientRun run = ClientRun.of(packing, program, "transactions", program + "-retired", RETIRED);
+                    ClientRun.tell("%s, %d EndTxn met a retired ID", run.line(), lost.retired() - before);
+                    run.assertDelivered();
+                    assertTrue(lost.retired() > before, "no EndTxn met a retired ID");
+                    assertEquals(0, Guarded.total(packing, "Faults"));
+                })
+                .onClose(packing::close)
+                .onClose(() -> assertDoesNotThrow(relay::close));
     }
 
     /** Each waits only briefly, so the time over the quota tells little. */

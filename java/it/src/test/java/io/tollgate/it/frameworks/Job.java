@@ -36,6 +36,7 @@ final class Job implements AutoCloseable {
         Path logs = Files.createDirectories(BuildTree.itTarget().resolve("clients"));
         Path output = logs.resolve(topic + ".out");
         Files.deleteIfExists(output);
+        Files.deleteIfExists(logs.resolve(topic + ".fail"));
         return new Job(ChildProcess.start(command, logs, output), output);
     }
 
@@ -46,6 +47,12 @@ final class Job implements AutoCloseable {
             assertTrue(System.nanoTime() < deadline, "waited in vain until " + what + ": " + output());
             assertTrue(!process.waitFor(LOOK_EVERY), "the job ended before " + what + ": " + output());
         }
+    }
+
+    /** Lets a Flink job fail, so that it restarts from its last checkpoint. */
+    void restart() throws Exception {
+        Path request = Files.createFile(Path.of(output.toString().replaceFirst("out$", "fail")));
+        await("it fails", () -> Files.notExists(request));
     }
 
     void awaitSuccess() throws Exception {
