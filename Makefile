@@ -43,7 +43,7 @@ CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers t
 CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-schedules test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
-ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
+ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-heap-ids test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 # Parts that no level names, for help-all.
 SINGLE_PARTS := test-c soak bench-java rates
 
@@ -318,7 +318,7 @@ test-java-all: engine-jni cli reports broker-jars
 # the two ends, and this one on the generations between them. kafka-versions.txt says which of those
 # also gets the longer tests.
 EACH_GENERATION := EachVersionIT,TelemetryIT
-LONG_GENERATION := HeapVersionsIT,TransactionalIdsIT,LivesIT
+LONG_GENERATION := HeapVersionsIT,TransactionalIdsIT,PackedIdsIT,LivesIT
 test-generations: engine-jni
 	scripts/broker-jars ci
 	$(IT) -Dkafka.versions=ci -Dit.test=$(EACH_GENERATION)
@@ -384,10 +384,10 @@ test-cluster: engine-jni
 test-cluster-ci:
 	@$(MAKE) --no-print-directory test-cluster QUICK=1
 
-# Flink and Kafka Streams with exactly-once delivery, over the quota. And the warning that a Flink
-# job gets before a refusal for the heap. Takes a quarter of an hour.
+# Flink and Kafka Streams with exactly-once delivery, over the quota. A Flink job with packed IDs in a
+# failing cluster, and the warning that it gets before a refusal for the heap. Takes a quarter of an hour.
 test-frameworks: engine-jni broker-jars
-	$(IT) -Dit.test=Frameworks,FlinkSecondSink,FlinkForecast -Djunit.jupiter.execution.parallel.enabled=false
+	$(IT) -Dit.test=Frameworks,FlinkSecondSink,FlinkForecast,FlinkFailures -Djunit.jupiter.execution.parallel.enabled=false
 	@grep -h -e ' records once; ' -e '^flink, ' java/it/target/failsafe-reports/*.frameworks.*-output.txt
 
 # Sends 10 million producer IDs, or COUNT, to a broker with the agent and 256 MB of heap. Takes a
@@ -470,6 +470,9 @@ test-heap-cost: engine-jni reports $(BASELINE_JAR) ## docs/measurements.md: what
 
 test-heap-day: engine-jni reports $(BASELINE_JAR) ## docs/measurements.md: PagerDuty's whole day in 128 MiB of heap, in eight minutes; COUNT=10000000 only tries it
 	$(IT) -Dit.test=HeapDay $(if $(COUNT),-Dtollgate.day.producers=$(COUNT))
+
+test-heap-ids: engine-jni reports ## docs/measurements.md: 2.5 million transactional IDs in 256 MiB, in half an hour; TEST=cpu or TEST=ids measures one part
+	$(IT) '-Dit.test=HeapIds$(if $(TEST),#$(TEST))' -Dit.timeout.s=7200 -Dit.test.timeout.s=7200 -Djunit.jupiter.execution.parallel.enabled=false
 
 test-kafka-suite: engine-jni reports ## docs/measurements.md: Kafka's own tests with the agent, in an hour; PACKED=1 keeps all entries on disk; KAFKA=4.0.0 and CLASSES=a,b select some
 	scripts/maven package -DskipTests -am -pl kafka

@@ -42,11 +42,21 @@ final class CpuTime {
                 .sum();
     }
 
+    /** Returns the CPU time of the threads whose names begin with this pattern, since their start. */
+    static long nanosSinceStart(BrokerProcess broker, String names) throws IOException, JMException {
+        return new CpuTime(broker)
+                .read(names).values().stream().mapToLong(Long::longValue).sum();
+    }
+
     private Map<Path, Long> read() throws IOException {
+        return read("(?!C1 |C2 |Sweeper)");
+    }
+
+    private Map<Path, Long> read(String names) throws IOException {
         Map<Path, Long> nanos = new HashMap<>();
         for (Path thread : Proc.list(threads)) {
             try {
-                if (!Files.readString(thread.resolve("comm")).matches("(?s)(C1 |C2 |Sweeper).*")) {
+                if (Files.readString(thread.resolve("comm")).matches("(?s)(" + names + ").*")) {
                     String[] numbers =
                             Files.readString(thread.resolve("schedstat")).split(" ");
                     nanos.put(thread, Long.parseLong(numbers[0]));

@@ -1,0 +1,143 @@
+package io.tollgate.measure;
+
+import static io.tollgate.measure.DocsPart.format;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.tollgate.it.agent.Eventually;
+import io.tollgate.it.agent.Guarded;
+import io.tollgate.it.broker.BrokerBuilder;
+import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.BuildTree;
+import io.tollgate.it.broker.Jmx;
+import io.tollgate.it.client.ClientRun;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+
+/** Measures how many transactional IDs fit into a heap, and what packing them costs. */
+class HeapIds {
+    private static final IntFunction<String> UUIDS =
+            n -> UUID.nameUUIDFromBytes(Integer.toString(n).getBytes(StandardCharsets.UTF_8))
+                    .toString();
+
+    private static final int TURNS = 12;
+    private static final int IDS_IN_TURN = 5_000;
+    private static final int LOADS = 3;
+    /** The threads that work for a load: Kafka's loader, the agent's, and the garbage collector's. */
+    private static final String LOAD_THREADS = "transaction-log|tollgate|GC |G1 ";
+
+    @Test
+    void ids() throws Exception {
+        new DocsPart("docs/measurements.md", "test-heap-ids TEST=ids")
+                .writeTable(List.of(
+                        List.of("transactional IDs", "heap, MiB", "stock dies at", "guarded", "live heap, MiB"),
+                        fill("Flink's names, each with a transaction", 256, 2_500_000, Checkpoints.FLINK_NAMES, true),
+                        fill("Flink's names, without records", 128, 1_000_000, Checkpoints.FLINK_NAMES, false),
+                        fill("UUIDs, without records", 128, 500_000, UUIDS, false)));
+    }
+
+    private static List<String> fill(String row, int heapMb, int count, IntFunction<String> names, boolean writes)
+            throws Exception {
+        int ofStock;
+        try (BrokerProcess broker = broker(heapMb).start();
+                Checkpoints job = new Checkpoints(broker, names, writes)) {
+            try {
+                job.runUntil(count);
+            } catch (IOException end) {
+                ClientRun.tell("  %s: a stock broker ends after %,d IDs: %s", row, job.ids(), end);
+            }
+            ofStock = job.ids();
+            assertTrue(ofStock < count, "a stock broker has carried them");
+        }
+        try (BrokerProcess broker = broker(heapMb).agent(BuildTree.agentJar()).start();
+                Checkpoints job = new Checkpoints(broker, names, writes)) {
+            job.runUntil(count);
+            assertEquals(writes ? count : 0, broker.producerIdCount());
+            Probed.assertNothingLost(broker);
+            broker.restart();
+            ClientRun.tell("  %s: %,d sampled IDs are right after a restart", row, job.checkSample());
+            assertEquals(writes ? count : 0, broker.producerIdCount());
+            Probed.assertNothingLost(broker);
+            try (Jmx jmx = broker.openJmx()) {
+                return List.of(
+                        row,
+                        format("%d", heapMb),
+                        format("%,d", ofStock),
+                        format("%,d", count),
+                        format("%.0f", jmx.live().mb()));
+            }
+        }
+    }
+
+    @Test
+    void cpu() throws Exception {
+        BrokerBuilder settings = broker(512).property("producer.id.quota.heap.share", "0.02");
+        List<Double> ratios = new ArrayList<>();
+        double[] transactionUs = new double[2];
+        List<List<Double>> loadUs = List.of(new ArrayList<>(), new ArrayList<>());
+        try (BrokerProcess stock = broker(512).start();
+                BrokerProcess guarded = settings.agent(BuildTree.agentJar()).start();
+                Checkpoints onStock = new Checkpoints(stock, Checkpoints.FLINK_NAMES, true);
+                Checkpoints onGuarded = new Checkpoints(guarded, Checkpoints.FLINK_NAMES, true)) {
+            // The first half of the turns lets the compiler finish, and fills the budget.
+            for (int turn = -TURNS; turn < TURNS; turn++) {
+                double ofStock = turnUs(stock, onStock);
+                double ofGuarded = turnUs(guarded, onGuarded);
+                if (turn >= 0) {
+                    ratios.add(ofGuarded / ofStock);
+                    transactionUs[0] += ofStock / TURNS;
+                    transactionUs[1] += ofGuarded / TURNS;
+                }
+            }
+            Eventually.assertAbove(0.99 * onGuarded.ids(), () -> Guarded.total(guarded, "PackedTransactionalIds"));
+            Probed.assertNothingLost(guarded);
+            for (int load = 0; load < LOADS; load++) {
+                loadUs.get(0).add(loadUs(stock, onStock));
+                loadUs.get(1).add(loadUs(guarded, onGuarded));
+            }
+        }
+        List<Double> loads = loadUs.stream()
+                .map(times -> times.stream().sorted().toList().get(LOADS / 2))
+                .toList();
+        new DocsPart("docs/measurements.md", "test-heap-ids TEST=cpu")
+                .writeTable(List.of(
+                        List.of("CPU time for each ID, \u00b5s", "stock", "guarded", "ratio", "aim"),
+                        row(
+                                "a transaction",
+                                transactionUs[0],
+                                transactionUs[1],
+                                Ratio.of(ratios).median(),
+                                "1.1"),
+                        row("a coordinator's load", loads.get(0), loads.get(1), loads.get(1) / loads.get(0), "1.3")));
+    }
+
+    private static double turnUs(BrokerProcess broker, Checkpoints job) throws Exception {
+        CpuTime time = new CpuTime(broker);
+        job.runUntil(job.ids() + IDS_IN_TURN);
+        CpuTime.awaitIdle(broker);
+        return time.nanos() / 1e3 / IDS_IN_TURN;
+    }
+
+    private static double loadUs(BrokerProcess broker, Checkpoints job) throws Exception {
+        broker.restart();
+        job.checkSample();
+        CpuTime.awaitIdle(broker);
+        return CpuTime.nanosSinceStart(broker, LOAD_THREADS) / 1e3 / job.ids();
+    }
+
+    private static List<String> row(String name, double stock, double guarded, double ratio, String aim) {
+        return List.of(name, format("%.1f", stock), format("%.1f", guarded), format("%.2f", ratio), aim);
+    }
+
+    private static BrokerBuilder broker(int heapMb) {
+        return BrokerProcess.builder("heap-ids")
+                .asInProduction()
+                .heapMb(heapMb)
+                .property("transaction.state.log.num.partitions", "50");
+    }
+}
