@@ -191,6 +191,26 @@ final class Life {
         broker.tick();
         logs.retries(partition);
         logs.requests(partition, null);
+        outliveAdoptedFile(partition);
+    }
+
+    /** Retention deletes the packed file that a start has adopted. Few lives keep it that long. */
+    private void outliveAdoptedFile(Partition partition) throws Exception {
+        broker.tell("retention of an adopted file", partition.name);
+        // The next move would rewrite a smaller run.
+        for (int wave = 0; wave < 2; wave++) {
+            logs.replicate(partition, partition.clients.flood(settings.budgetEntries * ENTRY_BYTES, 0), null);
+            broker.tick();
+        }
+        broker.step(partition, Log::roll, null);
+        broker.stop(null);
+        startWithAgent(settings.usual(), broker.partitions, null);
+        broker.replicate(partition, partition.clients.flood(1, 0), null);
+        broker.step(partition, Log::roll, null);
+        logs.retention(partition, partition.stock.endOffset(), null);
+        broker.cleanFiles(null);
+        broker.step(partition, Log::status, null);
+        logs.retries(partition);
     }
 
     /** Mode enforce would refuse these requests. Few lives in mode pack get there by chance. */
