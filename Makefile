@@ -385,7 +385,7 @@ test-cluster-ci:
 	@$(MAKE) --no-print-directory test-cluster QUICK=1
 
 # Flink and Kafka Streams with exactly-once delivery, over the quota. A Flink job with packed IDs in a
-# failing cluster, and the warning that it gets before a refusal for the heap. Takes a quarter of an hour.
+# failing cluster, and the warning that it gets before a refusal for the heap. Takes 20 minutes.
 test-frameworks: engine-jni broker-jars
 	$(IT) -Dit.test=Frameworks,FlinkSecondSink,FlinkForecast,FlinkFailures -Djunit.jupiter.execution.parallel.enabled=false
 	@grep -h -e ' records once; ' -e '^flink, ' java/it/target/failsafe-reports/*.frameworks.*-output.txt
