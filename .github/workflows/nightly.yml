@@ -46,8 +46,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      # With it, scripts/jdk installs the JDKs that the tests lack.
-      - uses: mamba-org/setup-micromamba@v3
+      - uses: ./.github/actions/tools
       - run: rustup update --no-self-update stable
       - run: make test-planted-faults
 
@@ -72,7 +71,11 @@ jobs:
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
-      - uses: mamba-org/setup-micromamba@v3
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: ./.github/actions/tools
       - run: rustup update --no-self-update stable
       - run: sudo apt-get update -qq && sudo apt-get install -y locales language-pack-tr python3-venv
       - name: The user is not root

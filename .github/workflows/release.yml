@@ -23,6 +23,7 @@ jobs:
           distribution: temurin
           java-version: 25
           gpg-private-key: ${{ secrets.GPG_PRIVATE_KEY }}
+      - uses: ./.github/actions/tools
       - run: scripts/check-tools install
       - run: make release
         env:

@@ -26,7 +26,7 @@ jobs:
         with:
           distribution: temurin
           java-version: 25
-      - uses: mamba-org/setup-micromamba@v3
+      - uses: ./.github/actions/tools
       # A new Rust brings new lints, which must not fail a commit that has nothing to do with them.
       - run: rustup default 1.100.1 && rustup component add clippy rustfmt
       - run: .ci/run
