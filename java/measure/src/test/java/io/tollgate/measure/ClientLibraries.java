@@ -54,6 +54,11 @@ class ClientLibraries {
             "kafkajs");
     /** Libraries that need other settings than their defaults. */
     private static final Set<String> ADVISED = Set.of("sarama", "sarama-1.45", "kafkajs");
+    /**
+     * Libraries that fail or hang if the response to an EndTxn is lost, even if no ID is packed. Only
+     * their other requests can meet a retired ID.
+     */
+    private static final Set<String> NEVER_REPEAT_END = Set.of("kafka-python-2.3", "kafkajs");
 
     private static final String KAFKA = System.getProperty("tollgate.clients.kafka", BrokerBuilder.NEWEST);
     private static final List<ClientRun> RUNS = new ArrayList<>();
@@ -226,11 +231,13 @@ class ClientLibraries {
                 .jvmArgument("-Dtollgate.test.unpacked.bytes=0")
                 .jvmArgument("-Dtollgate.test.retire=true"));
         return each(PROGRAMS, program -> {
+                    boolean repeats = !NEVER_REPEAT_END.contains(program);
+                    lost.setLosing(repeats);
                     int before = lost.retired();
                     ClientRun run = ClientRun.of(packing, program, "transactions", program + "-retired", RETIRED);
                     ClientRun.tell("%s, %d EndTxn met a retired ID", run.line(), lost.retired() - before);
                     run.assertDelivered();
-                    assertTrue(lost.retired() > before, "no EndTxn met a retired ID");
+                    assertEquals(repeats, lost.retired() > before, "whether an EndTxn met a retired ID");
                     assertEquals(0, Guarded.total(packing, "Faults"));
                 })
                 .onClose(packing::close)

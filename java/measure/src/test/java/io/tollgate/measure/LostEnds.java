@@ -24,6 +24,11 @@ final class LostEnds {
     private final Set<String> repeating = ConcurrentHashMap.newKeySet();
 
     private final AtomicInteger retired = new AtomicInteger();
+    private volatile boolean isLosing;
+
+    void setLosing(boolean loses) {
+        isLosing = loses;
+    }
 
     /** Returns how many repeated requests got {@code CONCURRENT_TRANSACTIONS}. */
     int retired() {
@@ -47,7 +52,7 @@ final class LostEnds {
             @Override
             public boolean passesAnswer(ByteBuffer answer) throws InterruptedException {
                 End end = byCorrelation.remove(answer.getInt(answer.position()));
-                return end == null || passes(end, answer);
+                return end == null || !isLosing || passes(end, answer);
             }
         };
     }
