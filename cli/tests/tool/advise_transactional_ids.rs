@@ -240,8 +240,9 @@ fn entries_and_ids_share_the_heap() {
     log.segment(FIRST, 0, &flood(20));
     let said = advise(&log, "", &["--heap", "74m"]);
     assert_eq!(said.starts(), [true, false]);
-    assert_eq!(advise(&log, "", &["--heap", "72m"]).starts(), [false, false]);
     assert_eq!(said.answer["restart"]["producer_id_expiration_ms"], HOUR_MS);
+    let said = advise(&log, "", &["--heap", "72m"]);
+    assert_eq!(said.starts(), [false, false]);
     let heap = format!("{}m", mib(&said.ids["advice"]["broker_heap_bytes"]));
     assert_eq!(advise(&log, "", &["--heap", &heap]).starts(), [true, true]);
     // The agent packs the entries into its budget.
