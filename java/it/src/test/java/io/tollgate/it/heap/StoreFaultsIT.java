@@ -121,7 +121,9 @@ class StoreFaultsIT {
         Files.write(adopted, new byte[(int) Files.size(adopted)], StandardOpenOption.WRITE);
         try (BatchSender client = heap.connect(2)) {
             long id = PartitionFiles.idAt(PRODUCERS / 4);
-            assertEquals(Errors.KAFKA_STORAGE_ERROR, client.send(FLOODED, id, 0).error());
+            // The guard's lookup fails first. Kafka may have dropped the partition before it appends.
+            Errors error = client.send(FLOODED, id, 0).error();
+            assertTrue(error == Errors.KAFKA_STORAGE_ERROR || error == Errors.NOT_LEADER_OR_FOLLOWER, error.name());
             assertOnlyTheDiskIsOffline("wrong checksum");
             assertFalse(client.send(FLOODED, id, 0).passed());
         }
