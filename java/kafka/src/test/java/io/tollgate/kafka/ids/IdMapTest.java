@@ -103,6 +103,7 @@ class IdMapTest {
                     boolean isChanged = id.bump();
                     done += isChanged ? 1 : 0;
                     retries += isChanged ? 0 : 1;
+                    assertTrue(races || retries == 0, "an ID was packed while its thread held it");
                 }
                 return retries;
             });
