@@ -21,7 +21,9 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 
-/** A job whose subtasks each take a new transactional ID for each checkpoint, as Flink's sink does. */
+/**
+ * A job whose subtasks each take a new transactional ID for each checkpoint, as Flink's sink does.
+ */
 final class Checkpoints implements AutoCloseable {
     static final int SUBTASKS = 100;
     static final IntFunction<String> FLINK_NAMES = n -> "orders-sink-" + n % SUBTASKS + "-" + n / SUBTASKS;

@@ -42,7 +42,9 @@ final class CpuTime {
                 .sum();
     }
 
-    /** Returns the CPU time of the threads whose names begin with this pattern, since their start. */
+    /**
+     * Returns the CPU time of the threads whose names begin with this pattern, since their start.
+     */
     static long nanosSinceStart(BrokerProcess broker, String names) throws IOException, JMException {
         return new CpuTime(broker)
                 .read(names).values().stream().mapToLong(Long::longValue).sum();

@@ -28,7 +28,9 @@ class HeapIds {
     private static final int TURNS = 12;
     private static final int IDS_IN_TURN = 5_000;
     private static final int LOADS = 3;
-    /** The threads that work for a load: Kafka's loader, the agent's, and the garbage collector's. */
+    /**
+     * The threads that work for a load: Kafka's loader, the agent's, and the garbage collector's.
+     */
     private static final String LOAD_THREADS = "transaction-log|tollgate|GC |G1 ";
 
     @Test

@@ -13,9 +13,13 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 
-/** A network that loses the first successful response to each EndTxn, so that its client repeats it. */
+/**
+ * A network that loses the first successful response to each EndTxn, so that its client repeats it.
+ */
 final class LostEnds {
-    /** The time in which a coordinator completes a transaction. A retry then finds a finished ID. */
+    /**
+     * The time in which a coordinator completes a transaction. A retry then finds a finished ID.
+     */
     private static final long COMPLETION_MS = 300;
 
     private record End(RequestHeader header, String id) {}

@@ -13,7 +13,9 @@ import java.util.List;
 public final class QuickStart {
     private static final String FIRST_COMPILER_ONLY = "-XX:TieredStopAtLevel=1";
 
-    /** Java 25 would print that an agent needs a module which the archive lacks. That does no harm. */
+    /**
+     * Java 25 would print that an agent needs a module which the archive lacks. That does no harm.
+     */
     private static final String QUIET_ARCHIVE = "-Xlog:cds=off";
 
     private QuickStart() {}

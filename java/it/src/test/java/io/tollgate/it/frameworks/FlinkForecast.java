@@ -9,7 +9,9 @@ import io.tollgate.it.client.ClientProgram;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Flink's default sink takes two new IDs a second here, and two budgets hold about 750 packed ones. */
+/**
+ * Flink's default sink takes two new IDs a second here, and two budgets hold about 750 packed ones.
+ */
 class FlinkForecast {
     private static final String TOPIC = "forecast-sink";
     private static final String WARNING = "Tollgate expects to refuse new producers";

@@ -144,7 +144,9 @@ public final class IdPacker implements IdMap.Owner {
         }
     }
 
-    /** Whether the IDs take more than the slack, and all state more than the budget, if unpacked. */
+    /**
+     * Whether the IDs take more than the slack, and all state more than the budget, if unpacked.
+     */
     private boolean isOverBudget(Policy policy) {
         long idBytes = usage.idsAsUnpacked();
         return policy.isOn()

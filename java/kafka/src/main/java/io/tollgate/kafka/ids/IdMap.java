@@ -75,7 +75,9 @@ public final class IdMap extends ConcurrentHashMap<String, Object> {
     /** The totals of which the owner was told last. A lost update only causes a further report. */
     private volatile IdTotals reported = IdTotals.NONE;
 
-    /** The time up to which IDs have expired, and stay unpacked so that Kafka's expiry sees them. */
+    /**
+     * The time up to which IDs have expired, and stay unpacked so that Kafka's expiry sees them.
+     */
     @GuardedBy("this")
     private long expiredMs = Long.MIN_VALUE;
 

@@ -45,7 +45,10 @@ final class FakeIds implements IdForm, IdMap.Owner {
         return (Id) map.get(name);
     }
 
-    /** Loads the IDs {@code id-0}, {@code id-1} and so on. The number is also the time and the epoch. */
+    /**
+     * Loads the IDs {@code id-0}, {@code id-1} and so on. The number is also the time and the
+     * epoch.
+     */
     void load(int count) {
         for (int n = 0; n < count; n++) {
             map.put("id-" + n, new Id("id-" + n, n, n));

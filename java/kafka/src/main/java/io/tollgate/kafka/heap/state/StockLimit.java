@@ -95,7 +95,9 @@ public final class StockLimit {
         return entries * ObjectSizes.HERE.smallEntry();
     }
 
-    /** Whether the transactional IDs alone would reach the refusal threshold if none were packed. */
+    /**
+     * Whether the transactional IDs alone would reach the refusal threshold if none were packed.
+     */
     public boolean isHalfFullOfIds() {
         return usage.ids().bytesAsUnpacked(ObjectSizes.HERE.transactionalId()) > heap.loadLimits.refusalThreshold();
     }
