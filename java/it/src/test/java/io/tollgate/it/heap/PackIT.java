@@ -17,6 +17,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
@@ -45,8 +46,8 @@ class PackIT {
     private static BrokerProcess broker;
     private static Heap heap;
     private static long nextId = FIRST_ID;
-    /** From the first stop. After a crash, the logs that load first fit, and get no such file. */
-    private static byte[] stale;
+    /** Each partition's packed file at the first stop. */
+    private static final List<byte[]> STALE = new ArrayList<>();
 
     @BeforeAll
     static void flood() throws Exception {
@@ -100,7 +101,9 @@ class PackIT {
     @Order(3)
     void a_restart_leaves_the_packed_entries_on_disk_and_loses_nothing() throws Exception {
         broker.stop();
-        stale = Files.readAllBytes(latestPackedFile(3));
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            STALE.add(Files.readAllBytes(latestPackedFile(partition).orElseThrow()));
+        }
         heap.startAgain(PARTITIONS);
         assertTrue(heap.get("StoredEntries") >= PRODUCERS * PARTITIONS - heap.entriesIn(1));
         assertNothingIsLost();
@@ -134,13 +137,25 @@ class PackIT {
     void a_missing_a_damaged_and_a_stale_file_make_kafka_replay_the_log() throws Exception {
         addProducers(100);
         broker.stop();
-        Files.delete(latestPackedFile(1));
-        byte[] damaged = Files.readAllBytes(latestPackedFile(2));
+        // After the crash, the logs that loaded first fitted, and have no packed file. The file
+        // system decides which they are. Partition 0 is left alone: its transactions are open.
+        List<Integer> split = new ArrayList<>();
+        List<Path> files = new ArrayList<>();
+        for (int partition = 1; partition < PARTITIONS; partition++) {
+            Optional<Path> file = latestPackedFile(partition);
+            if (file.isPresent()) {
+                split.add(partition);
+                files.add(file.get());
+            }
+        }
+        assertTrue(split.size() >= 3, "only these partitions have a packed file: " + split);
+        Files.delete(files.get(0));
+        byte[] damaged = Files.readAllBytes(files.get(1));
         damaged[damaged.length / 2] ^= 1;
-        Files.write(latestPackedFile(2), damaged);
-        Files.write(latestPackedFile(3), stale);
+        Files.write(files.get(1), damaged);
+        Files.write(files.get(2), STALE.get(split.get(2)));
         heap.startAgain(PARTITIONS);
-        for (int partition = 1; partition <= 3; partition++) {
+        for (int partition : split.subList(0, 3)) {
             heap.assertLine(LOST + FLOODED + "-" + partition, "WARN");
         }
         assertNoRetryIsStored();
@@ -202,11 +217,10 @@ class PackIT {
         }
     }
 
-    private static Path latestPackedFile(int partition) throws IOException {
+    private static Optional<Path> latestPackedFile(int partition) throws IOException {
         try (Stream<Path> files = Files.list(broker.data().resolve(FLOODED + "-" + partition))) {
             return files.filter(file -> file.toString().endsWith(".tollgate"))
-                    .max(Comparator.naturalOrder())
-                    .orElseThrow();
+                    .max(Comparator.naturalOrder());
         }
     }
 }
