@@ -69,6 +69,16 @@ fn the_bytes_counted_for_small_tenants_are_those_allocated() {
 }
 
 #[test]
+fn a_limiter_allocates_only_the_slots_that_it_uses() {
+    let _alone = ALONE.lock().unwrap();
+    let before = allocated();
+    let limiter = KeyLimiter::builder().key_limit(10).build().unwrap();
+    (0..1_000).for_each(|key| limiter.check(key / 10, key).unwrap());
+    let (counted, real) = (limiter.memory_bytes(), allocated() - before);
+    assert!(real < counted / 16, "{real} bytes allocated, {counted} counted");
+}
+
+#[test]
 fn a_stalled_reader_keeps_only_what_it_has_loaded() {
     let _alone = ALONE.lock().unwrap();
     for keys in [5, 1_000] {
@@ -144,6 +154,8 @@ fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
     /// A principal counts the room of its exact set from the start, so that it never lacks it. The
     /// first four keys do not need that room yet.
     const ROOM_OF_A_SET: u64 = 60 * 16 + 16;
+    /// A slot counts from the start, too, and is allocated when it is first used.
+    const BYTES_OF_A_SLOT: u64 = 160;
     let before = allocated();
     let config = Config::builder().seed(1).max_memory_bytes(LIMIT).max_principals(5_000);
     let config = config.limiter(limiter).default_quota(quota);
@@ -156,12 +168,15 @@ fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
         // The engine must not count much more than it holds. The allocator does not see mapped
         // layers, so resident.rs checks those.
         let mut may_be_mapped = 0;
+        let mut unused_slots = 5_000;
         engine.for_each_principal(|principal| {
+            unused_slots -= 1;
             let bytes = engine.stats(&principal, now).bytes;
             may_be_mapped += if bytes >= 128 << 10 { bytes } else { 0 };
         });
+        let not_allocated = unused_sets * ROOM_OF_A_SET + unused_slots * BYTES_OF_A_SLOT + may_be_mapped;
         assert!(
-            real + real / 10 + (1 << 19) >= counted - unused_sets * ROOM_OF_A_SET - may_be_mapped,
+            real + real / 10 + (1 << 19) >= counted - not_allocated,
             "{kind}, {what}: {counted} bytes counted, {real} allocated"
         );
     };

@@ -72,10 +72,10 @@ impl KeyLimiterBuilder {
     /// Sets the maximum number of tenants at a time, up to a million. As many again may have limits
     /// of their own. Default: 100,000, or one for each 4 KiB of the memory limit if that is fewer.
     ///
-    /// The limiter allocates 64 bytes for each possible tenant at once. An idle tenant is dropped
-    /// only when its quota has refilled and its keys have expired, which can take 4/3 of a window.
-    /// So to choose this number, count the different tenants that call within 4/3 of a window, and
-    /// add 5 %.
+    /// Each possible tenant counts 64 bytes against the memory limit from the start. An idle tenant
+    /// is dropped only when its quota has refilled and its keys have expired, which can take 4/3 of
+    /// a window. So to choose this number, count the different tenants that call within 4/3 of a
+    /// window, and add 5 %.
     #[must_use]
     pub fn max_tenants(mut self, tenants: u32) -> Self {
         self.max_tenants = Some(tenants);

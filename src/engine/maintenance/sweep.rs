@@ -38,15 +38,15 @@ impl Engine {
         swept
     }
 
-    /// Sweeps the slot at `cursor`, and adds what it drops to `swept`. Returns the next cursor, or
-    /// `None` after the last slot. A sweep starts with the cursor 0.
+    /// Sweeps the first allocated slot from `cursor` on, and adds what it drops to `swept`. Returns
+    /// the next cursor, or `None` after the last slot. A sweep starts with the cursor 0.
     pub(crate) fn sweep_step(&self, cursor: u64, swept: &mut Swept) -> Option<u64> {
-        let start = cursor - cursor % CURSORS_PER_SLOT;
-        let slot = self.registry.slot_at((cursor / CURSORS_PER_SLOT) as usize)?;
+        let (number, slot) = self.registry.next_slot((cursor / CURSORS_PER_SLOT) as usize)?;
+        let start = number as u64 * CURSORS_PER_SLOT;
         if let Some(id) = self.principal_to_sweep(&slot) {
             self.drop_expired(id, swept);
             // One step shrinks at most one page, so a large table takes several steps.
-            if let Some(next) = self.shrink_page(id, (cursor - start) * FINGERPRINTS_PER_CURSOR) {
+            if let Some(next) = self.shrink_page(id, cursor % CURSORS_PER_SLOT * FINGERPRINTS_PER_CURSOR) {
                 return Some(start + next.div_ceil(FINGERPRINTS_PER_CURSOR));
             }
         }

@@ -18,8 +18,10 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms).
 
+use super::chunks::Chunks;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{AtomicU32, AtomicU64, step};
+use std::array;
 
 /// The average number of names in a bucket when there are `max_principals` names.
 const NAMES_PER_BUCKET: u32 = 4;
@@ -30,9 +32,13 @@ const ENTRIES: usize = if cfg!(tollgate_loom) { 8 } else { 30 };
 /// never all ones.
 const EMPTY: u32 = u32::MAX;
 const NEXT_VERSION: u64 = 1 << 32;
+/// The number of buckets that are allocated together. Each name of a small registry takes a chunk
+/// of its own, so the number is small.
+const CHUNK_BUCKETS: usize = if cfg!(tollgate_loom) { 1 } else { 8 };
 
 pub(super) struct Index {
-    buckets: Box<[Bucket]>,
+    chunks: Chunks<[Bucket; CHUNK_BUCKETS]>,
+    buckets: u64,
     /// The bit mask that extracts the slot's number from an entry.
     slot_mask: u32,
 }
@@ -54,19 +60,42 @@ pub(super) struct Search<'a> {
     slot_mask: u32,
 }
 
+fn empty_chunk() -> Box<[Bucket; CHUNK_BUCKETS]> {
+    let bucket = |_| Bucket { members: AtomicU64::new(0), entries: [EMPTY; ENTRIES].map(AtomicU32::new) };
+    Box::new(array::from_fn(bucket))
+}
+
 impl Index {
     pub(super) fn new(names: u32, slot_bits: u32) -> Self {
-        let bucket = |_| Bucket { members: AtomicU64::new(0), entries: [EMPTY; ENTRIES].map(AtomicU32::new) };
-        let buckets = (0..names.div_ceil(NAMES_PER_BUCKET)).map(bucket).collect();
-        Self { buckets, slot_mask: (1 << slot_bits) - 1 }
+        let buckets = names.div_ceil(NAMES_PER_BUCKET);
+        let chunks = Chunks::new((buckets as usize).div_ceil(CHUNK_BUCKETS), |_| empty_chunk());
+        Self { chunks, buckets: buckets.into(), slot_mask: (1 << slot_bits) - 1 }
     }
 
-    /// Starts a search for the name with this hash.
+    /// Starts a search for the name with this hash. Returns `None` if no name has ever come near
+    /// its bucket. Wait-free.
     #[inline(always)]
-    pub(super) fn search(&self, hash: u64) -> Search<'_> {
-        // The high half of the hash chooses the bucket. Bits of the low half are compared with the
-        // entries.
-        let bucket = &self.buckets[(((hash >> 32) * self.buckets.len() as u64) >> 32) as usize];
+    pub(super) fn search(&self, hash: u64) -> Option<Search<'_>> {
+        let number = self.bucket_number(hash);
+        Some(self.search_in(&self.chunks.get(number / CHUNK_BUCKETS)?[number % CHUNK_BUCKETS], hash))
+    }
+
+    /// Starts a search that can add or remove the name, and allocates its bucket if that is missing.
+    pub(super) fn search_to_change(&self, hash: u64) -> Search<'_> {
+        let number = self.bucket_number(hash);
+        let chunk = self.chunks.get_or_make(number / CHUNK_BUCKETS, empty_chunk);
+        self.search_in(&chunk[number % CHUNK_BUCKETS], hash)
+    }
+
+    /// Returns the number of a name's bucket. The high half of the hash chooses it, because bits of
+    /// the low half are compared with the entries.
+    #[inline(always)]
+    fn bucket_number(&self, hash: u64) -> usize {
+        (((hash >> 32) * self.buckets) >> 32) as usize
+    }
+
+    #[inline(always)]
+    fn search_in<'a>(&self, bucket: &'a Bucket, hash: u64) -> Search<'a> {
         // Acquire: the search must see each member's entry, and the principal in its slot.
         let members = bucket.members.load(Acquire);
         let hash_bits = hash as u32 & !self.slot_mask;
@@ -133,7 +162,7 @@ mod tests {
     #[test]
     fn a_full_bucket_keeps_its_names_and_a_removed_one_makes_room() {
         let index = Index::new(1, 8);
-        let search = |name: u32| index.search(u64::from(name) << 8);
+        let search = |name: u32| index.search_to_change(u64::from(name) << 8);
         let add = |name| search(name).add(name + 7);
         assert!((0..30).all(add) && !add(30));
         search(1).remove(8);

@@ -13,23 +13,22 @@
 //! Terms are defined in [`engine`](crate::engine#terms).
 
 use crate::sync::{AtomicU64, OWN_ROWS, Ordering::Relaxed, own_row, thread_number};
+use crossbeam_utils::CachePadded;
+use std::array;
 
 const SHARED_ROWS: usize = OWN_ROWS.div_ceil(2);
-/// The number of unused counters after each row. Without them, the rows of a small engine would
-/// share cache lines.
-const PADDING: usize = if cfg!(tollgate_loom) { 0 } else { 16 };
 
-/// The rows of counters: first the own rows, and then the shared rows.
-pub(crate) struct KnownCounts([Box<[AtomicU64]>; OWN_ROWS + SHARED_ROWS]);
+/// The rows of counters for `SLOTS` slots: first the own rows, and then the shared rows.
+pub(super) struct KnownCounts<const SLOTS: usize>(Box<[CachePadded<[AtomicU64; SLOTS]>]>);
 
-impl KnownCounts {
-    pub(crate) fn new(slots: usize) -> Self {
-        Self(std::array::from_fn(|_| (0..slots + PADDING).map(|_| AtomicU64::new(0)).collect()))
+impl<const SLOTS: usize> KnownCounts<SLOTS> {
+    pub(super) fn new() -> Self {
+        Self((0..OWN_ROWS + SHARED_ROWS).map(|_| array::from_fn(|_| AtomicU64::new(0)).into()).collect())
     }
 
     /// Adds `known` to the count of a slot. Wait-free.
     #[inline]
-    pub(crate) fn add(&self, slot: usize, known: u64) {
+    pub(super) fn add(&self, slot: usize, known: u64) {
         let Some(row) = own_row() else { return self.add_to_shared_row(slot, known) };
         let count = &self.0[row][slot];
         count.store(count.load(Relaxed).wrapping_add(known), Relaxed);
@@ -41,19 +40,13 @@ impl KnownCounts {
     }
 
     /// Sets the count of an unused slot to a value from a snapshot.
-    pub(crate) fn restore(&self, slot: usize, count: u64) {
-        // `count` may be as large as `u64::MAX`, which is why `of` and `total` saturate.
-        if let Some(held) = self.0[OWN_ROWS].get(slot) {
-            held.store(count, Relaxed);
-        }
+    pub(super) fn restore(&self, slot: usize, count: u64) {
+        // `count` may be as large as `u64::MAX`, which is why sums of counts saturate.
+        self.0[OWN_ROWS][slot].store(count, Relaxed);
     }
 
-    pub(crate) fn of(&self, slot: usize) -> u64 {
-        self.0.iter().filter_map(|row| Some(row.get(slot)?.load(Relaxed))).fold(0, u64::saturating_add)
-    }
-
-    pub(crate) fn total(&self) -> u64 {
-        self.0.iter().flatten().map(|count| count.load(Relaxed)).fold(0, u64::saturating_add)
+    pub(super) fn of(&self, slot: usize) -> u64 {
+        self.0.iter().map(|row| row[slot].load(Relaxed)).fold(0, u64::saturating_add)
     }
 }
 
@@ -64,7 +57,7 @@ mod tests {
     /// Runs 20 rounds of more threads than there are rows, so rows are both shared and taken over.
     #[test]
     fn no_count_is_lost_by_threads_that_come_and_go() {
-        let counts = KnownCounts::new(2);
+        let counts = KnownCounts::<2>::new();
         // A thread that ended early would hand its row on, and none would have to share one.
         let all_have_counted = std::sync::Barrier::new(20);
         let work = || {
@@ -72,6 +65,6 @@ mod tests {
             all_have_counted.wait();
         };
         (0..20).for_each(|_| std::thread::scope(|scope| (0..20).for_each(|_| _ = scope.spawn(work))));
-        assert_eq!((counts.of(0), counts.of(1), counts.total()), (100_000, 100_000, 200_000));
+        assert_eq!((counts.of(0), counts.of(1)), (100_000, 100_000));
     }
 }

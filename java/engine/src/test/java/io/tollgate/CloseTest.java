@@ -26,7 +26,10 @@ class CloseTest {
         long held = 0;
         while (held < 800L << 20) {
             Tollgate gate = Tollgate.create(
-                    TollgateConfig.builder().maxPrincipals(100_000).build());
+                    TollgateConfig.builder().maxPrincipals(5_000).build());
+            for (int user = 0; user < 5_000; user++) {
+                gate.track(gate.intern("user-" + user, 0), 1, 0);
+            }
             held += gate.totals(0).memoryBytes();
             gate.close();
             closed.add(gate);

@@ -46,10 +46,14 @@ class TollgateMemoryTest {
     private static long churn(int engines) {
         long held = 0;
         for (int engine = 0; engine < engines; engine++) {
-            Tollgate gate = Tollgate.create(TollgateConfig.builder().build());
-            Principal alice = gate.intern("alice", 0);
-            for (long pid = 0; pid < 20_000; pid++) {
-                gate.track(alice, pid, 0);
+            // A slot is allocated only when it is used.
+            Tollgate gate = Tollgate.create(
+                    TollgateConfig.builder().maxPrincipals(1_000).build());
+            for (int user = 0; user < 1_000; user++) {
+                Principal principal = gate.intern("user-" + user, 0);
+                for (long pid = 0; pid < 60; pid++) {
+                    gate.track(principal, pid, 0);
+                }
             }
             held += gate.totals(0).memoryBytes();
             if (engine % 2 == 0) {
