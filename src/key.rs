@@ -28,6 +28,21 @@ impl Key<'_> {
     }
 }
 
+/// Takes as many `keys` as fit into `buffer`, and returns their numbers.
+#[inline]
+pub(crate) fn fill_numbers<'a>(
+    buffer: &'a mut [u64],
+    keys: &mut impl Iterator<Item: ToKey>,
+    seed: u64,
+) -> &'a [u64] {
+    let mut count = 0;
+    for (number, key) in buffer.iter_mut().zip(keys) {
+        *number = key.with_key(|key| key.number(seed));
+        count += 1;
+    }
+    &buffer[..count]
+}
+
 /// An integer, a string or bytes that can be a key or a tenant.
 ///
 /// Integers are widened to 64 bits, so `-1_i32`, `-1_i64` and `u64::MAX` are the same key.

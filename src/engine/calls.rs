@@ -35,7 +35,7 @@ impl Engine {
     ///
     /// Wait-free for most known keys, and otherwise lock-free: see
     /// [Progress](crate::engine_guide#progress).
-    #[inline]
+    #[inline(always)]
     pub fn track(&self, principal: &Principal, key: u64, now_ms: u64) -> Decision {
         self.decide_one(principal, key, Operation::Charge { source: None }, now_ms, |outcome, spread| {
             self.decision(outcome, spread)
@@ -96,7 +96,7 @@ impl Engine {
     /// assert_eq!(engine.touch(&alice, 7, 0), Touch::Known);
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
-    #[inline]
+    #[inline(always)]
     pub fn touch(&self, principal: &Principal, key: u64, now_ms: u64) -> Touch {
         self.decide_one(principal, key, Operation::Touch, now_ms, |outcome, _| outcome.touch())
     }

@@ -96,7 +96,7 @@ impl Engine {
     #[must_use]
     pub fn intern(&self, name: &str, now_ms: u64) -> Principal {
         self.time.advance(now_ms);
-        let found = self.registry.load(name, None);
+        let found = self.registry.load(name.as_bytes(), None);
         match found.as_ref().and_then(|(.., loaded)| loaded.as_deref()) {
             Some(published) => Principal::new(published.id(), Some(Arc::clone(published.name()))),
             None => Principal::new(PrincipalId::NONE, Some(name.into())),
@@ -122,7 +122,7 @@ impl Engine {
     /// Looks up the handle of a principal by its name. Returns `None` if it has no place.
     #[cold]
     pub(super) fn find(&self, principal: &Principal) -> Option<PrincipalId> {
-        principal.update(|name| self.registry.load(name, None).map(|(id, ..)| id))
+        principal.update(|name| self.registry.load(name.as_bytes(), None).map(|(id, ..)| id))
     }
 
     /// Looks up the handle of a principal by its name, and creates the principal if it is missing.

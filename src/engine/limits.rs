@@ -232,7 +232,7 @@ impl Engine {
             let id = if is_counted {
                 self.retry_with_sweep(|| self.add(name, limits).ok_or(())).ok()
             } else {
-                self.registry.find(name.text)
+                self.registry.find(name.text())
             };
             match id.map(set) {
                 // A sweep has dropped the principal meanwhile, so try again.

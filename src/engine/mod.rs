@@ -223,7 +223,7 @@ impl Engine {
     /// Returns `None` if there is no slot or no memory for it. `coming` are the own limits that the
     /// caller is about to set.
     pub(crate) fn add(&self, name: Name<'_>, coming: OwnLimits) -> Option<PrincipalId> {
-        let Some(id) = self.registry.find(name.text) else { return self.add_principal(name, coming) };
+        let Some(id) = self.registry.find(name.text()) else { return self.add_principal(name, coming) };
         if !self.registry.is_listed(id) {
             // Another thread has added the principal, but may have stalled before listing it.
             self.list(id, None);
@@ -241,7 +241,7 @@ impl Engine {
         let label = name.label.map_or(Some(None), |bytes| Label::new(bytes, &self.budget).map(Some))?;
         let reserve = |bytes| self.reserve_for_name(bytes);
         let mut principal =
-            self.registry.create(name.text, self.rows_for(coming), prepaid_keys, &self.config, reserve)?;
+            self.registry.create(name.text(), self.rows_for(coming), prepaid_keys, &self.config, reserve)?;
         principal.label = label;
         // A table's periods start with its first key, and an own limit may come long before that.
         if key_limit != NO_KEY_LIMIT && !coming.any() {
@@ -250,7 +250,7 @@ impl Engine {
         self.set_limits(&mut principal, OwnLimits::default(), window);
         let own_id = principal.id;
         // If another thread has added the name first, list and return that thread's principal.
-        let id = self.registry.add(name.text, principal, window.now_ms)?;
+        let id = self.registry.add(name.text(), principal, window.now_ms)?;
         self.list(id, (id == own_id).then_some(changes));
         Some(id)
     }

@@ -11,13 +11,20 @@ use crate::sync::{ARC_BYTES, Arc};
 /// A principal's name, and the label that it gets.
 #[derive(Clone, Copy)]
 pub(crate) struct Name<'a> {
-    pub(crate) text: &'a str,
+    /// The name in UTF-8. A lookup only compares it, so C and Java need not prove that first.
+    pub(crate) bytes: &'a [u8],
     pub(crate) label: Option<&'a [u8]>,
 }
 
 impl<'a> From<&'a str> for Name<'a> {
     fn from(text: &'a str) -> Self {
-        Self { text, label: None }
+        Self { bytes: text.as_bytes(), label: None }
+    }
+}
+
+impl<'a> Name<'a> {
+    pub(crate) fn text(self) -> &'a str {
+        str::from_utf8(self.bytes).expect("a name is UTF-8")
     }
 }
 

@@ -320,7 +320,7 @@ fn a_recent_key_takes_no_swap_while_a_layer_goes_back_to_the_system() {
     keys.iter().for_each(|&key| _ = engine.track(&alice, key, 0));
     assert!(engine.stats(&alice, 0).layers > 1);
     (0..100).for_each(|key| _ = engine.track_expecting(&bob, key, 10_000_000, 0));
-    engine.reset("bob", 0);
+    engine.reset(b"bob", 0);
 
     assert_eq!(swaps_of(|| keys.iter().for_each(|&key| _ = engine.track(&alice, key, 0))), 0);
     assert_eq!(

@@ -8,7 +8,7 @@
 //! older layers, and recorded.
 
 use super::{LayeredBloomFilter, State};
-use crate::key::ToKey;
+use crate::key::{Key, ToKey, fill_numbers};
 use crate::ring::{GROUP, HashedKey, KeyHash};
 use crate::sync::Guard;
 
@@ -73,21 +73,15 @@ impl LayeredBloomFilter {
         let mut keys = keys.fuse();
         let mut numbers = [0; CHUNK];
         let mut answers = [false; CHUNK];
-        loop {
-            let mut count = 0;
-            for (number, key) in numbers.iter_mut().zip(&mut keys) {
-                *number = key.with_key(|key| key.number(self.seed));
-                count += 1;
-            }
-            if count == 0 {
-                return;
-            }
+        while let numbers @ [_, ..] = fill_numbers(&mut numbers, &mut keys, self.seed) {
             let now_ms = now_ms.unwrap_or_else(|| self.settings.clock.now_ms());
-            let numbers = &numbers[..count];
-            let answers = &mut answers[..count];
-            match operation {
-                Operation::Insert => self.insert_chunk(numbers, now_ms, answers),
-                Operation::Contains => self.contains_chunk(numbers, now_ms, answers),
+            let answers = &mut answers[..numbers.len()];
+            match (operation, numbers) {
+                // To prepare a group takes longer than a single call.
+                (Operation::Insert, &[key]) => answers[0] = self.insert_at(Key::Integer(key), || now_ms),
+                (Operation::Contains, &[key]) => answers[0] = self.contains_at(Key::Integer(key), || now_ms),
+                (Operation::Insert, _) => self.insert_chunk(numbers, now_ms, answers),
+                (Operation::Contains, _) => self.contains_chunk(numbers, now_ms, answers),
             }
             take(answers);
         }

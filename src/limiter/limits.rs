@@ -95,10 +95,10 @@ impl KeyLimiter {
             |limits| engine.set_own_limits(name, limits, now_ms).map_err(|_| self.too_many_own_limits());
         match change {
             Change::SetKeyLimit(keys) => set(OwnLimits { key_limit: engine_key_limit(keys), quota: None })?,
-            Change::ClearKeyLimit => engine.clear_key_limit(name.text, now_ms),
+            Change::ClearKeyLimit => engine.clear_key_limit(name.text(), now_ms),
             Change::SetQuota(quota) => set(OwnLimits { quota: Some(quota), key_limit: None })?,
-            Change::ClearQuota => engine.clear_quota(name.text, now_ms),
-            Change::Reset => engine.reset(name.text, now_ms),
+            Change::ClearQuota => engine.clear_quota(name.text(), now_ms),
+            Change::Reset => engine.reset(name.bytes, now_ms),
         }
         Ok(())
     }

@@ -15,6 +15,7 @@
 
 mod builder;
 pub(crate) mod limits;
+mod many;
 mod refused;
 pub(crate) mod tenant;
 mod usage;
@@ -114,12 +115,18 @@ impl KeyLimiter {
             None | Some(Outcome::Refused(Refusal::Memory, _)) => self.intern_and_check(name, key, now_ms)?,
             Some(outcome) => outcome,
         };
+        if matches!(outcome, Outcome::Admitted) {
+            self.engine.sweep_if_due();
+        }
+        Self::answer_of(outcome)
+    }
+
+    /// Returns whether the key was new, or why a limit has refused it.
+    #[inline]
+    fn answer_of(outcome: Outcome) -> Result<bool, Refused> {
         let refused = |reason, retry_after_ms| Err(Refused { reason, retry_after_ms });
         match outcome {
-            Outcome::Admitted => {
-                self.engine.sweep_if_due();
-                Ok(true)
-            }
+            Outcome::Admitted => Ok(true),
             Outcome::Refused(Refusal::Quota, by) => refused(Reason::Quota, by.wait_ms),
             Outcome::Refused(_, by) => refused(Reason::KeyLimit, by.wait_ms),
             _ => Ok(false),
@@ -161,7 +168,7 @@ impl KeyLimiter {
     pub(crate) fn is_active_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> bool {
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
-        self.engine.is_active(name.text, key.number(self.engine.config().seed()), now_ms)
+        self.engine.is_active(name.bytes, key.number(self.engine.config().seed()), now_ms)
     }
 
     /// Removes an active key, such as a session at its logout. Returns `false` if the key was not
@@ -175,7 +182,7 @@ impl KeyLimiter {
     pub(crate) fn forget_at(&self, tenant: Key<'_>, key: Key<'_>, now_ms: u64) -> bool {
         let mut buffer = NameBuffer::default();
         let name = buffer.name_of(tenant, self.engine.config().seed());
-        self.engine.forget_by_name(name.text, key.number(self.engine.config().seed()), now_ms)
+        self.engine.forget_by_name(name.bytes, key.number(self.engine.config().seed()), now_ms)
     }
 
     /// Returns a snapshot of all active keys, and each tenant's own limits and remaining quota, as

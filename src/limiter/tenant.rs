@@ -25,35 +25,33 @@ const DIGITS: usize = 10;
 pub(crate) struct NameBuffer([u8; 1 + 2 * DIGITS]);
 
 impl NameBuffer {
-    #[inline]
+    #[inline(always)]
     pub(crate) fn name_of<'a>(&'a mut self, tenant: Key<'a>, seed: u64) -> Name<'a> {
         match tenant {
-            Key::Integer(number) => self.encode([number]).into(),
+            Key::Integer(number) => Name { bytes: self.encode([number]), label: None },
             Key::Text(text) if is_plain(text.as_bytes()) => text.into(),
             Key::Text(text) => self.hash(text.as_bytes(), seed),
-            Key::Bytes(bytes) => match str::from_utf8(bytes) {
-                Ok(text) if is_plain(bytes) => text.into(),
-                _ => self.hash(bytes, seed),
-            },
+            Key::Bytes(bytes) if is_plain(bytes) && is_utf8(bytes) => Name { bytes, label: None },
+            Key::Bytes(bytes) => self.hash(bytes, seed),
         }
     }
 
     fn hash<'a>(&'a mut self, bytes: &'a [u8], seed: u64) -> Name<'a> {
         let hash = SipHasher13::new_with_keys(seed, u64::from_le_bytes(*b"A TENANT")).hash(bytes);
         Name {
-            text: self.encode([hash.h1, hash.h2]),
+            bytes: self.encode([hash.h1, hash.h2]),
             label: (bytes.len() <= MAX_LABEL_BYTES).then_some(bytes),
         }
     }
 
     #[inline]
-    fn encode<const N: usize>(&mut self, numbers: [u64; N]) -> &str {
+    fn encode<const N: usize>(&mut self, numbers: [u64; N]) -> &[u8] {
         for (digits, number) in self.0[1..].as_chunks_mut::<DIGITS>().0.iter_mut().zip(numbers) {
             for (place, digit) in digits.iter_mut().enumerate() {
                 *digit = (number >> (7 * place)) as u8 & 0x7f;
             }
         }
-        str::from_utf8(&self.0[..=N * DIGITS]).expect("all digits are ASCII")
+        &self.0[..=N * DIGITS]
     }
 }
 
@@ -63,9 +61,15 @@ pub(crate) fn tenant_of(name: Name<'_>) -> Option<Key<'_>> {
     if let Some(bytes) = name.label {
         return Some(str::from_utf8(bytes).map_or(Key::Bytes(bytes), Key::Text));
     }
-    let Some(digits) = name.text.as_bytes().strip_prefix(&[0]) else { return Some(Key::Text(name.text)) };
+    let Some(digits) = name.bytes.strip_prefix(&[0]) else { return Some(Key::Text(name.text())) };
     let number = digits.iter().rev().fold(0, |number, &digit| number << 7 | u64::from(digit));
     (digits.len() == DIGITS).then_some(Key::Integer(number))
+}
+
+/// Asks for ASCII first, which is quicker for a short name.
+#[inline]
+fn is_utf8(name: &[u8]) -> bool {
+    name.is_ascii() || str::from_utf8(name).is_ok()
 }
 
 #[inline]

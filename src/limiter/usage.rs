@@ -60,7 +60,7 @@ impl KeyLimiter {
     pub(crate) fn usage_at(&self, tenant: Key<'_>, now_ms: u64) -> TenantUsage {
         let mut buffer = NameBuffer::default();
         TenantUsage::of(
-            &self.engine.usage_of(buffer.name_of(tenant, self.engine.config().seed()).text, now_ms),
+            &self.engine.usage_of(buffer.name_of(tenant, self.engine.config().seed()).bytes, now_ms),
         )
     }
 

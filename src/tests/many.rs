@@ -1,5 +1,7 @@
 use super::bloom_filter::builder;
-use super::{TestClock, WINDOW_MS, in_threads, random::Random};
+use super::{TestClock, WINDOW_MS, in_threads, limiter, random::Random};
+use crate::Quota;
+use std::collections::HashSet;
 
 #[test]
 fn many_keys_get_the_answers_of_single_calls() {
@@ -90,4 +92,60 @@ fn the_last_key_of_a_slow_iterator_stays_for_its_window() {
     filter.insert_many((0..200).inspect(|_| _ = clock.pass(WINDOW_MS)));
     clock.pass(WINDOW_MS);
     assert!(filter.contains(199));
+}
+
+#[test]
+fn many_keys_of_a_limiter_get_the_answers_of_single_checks() {
+    let long_name = "a".repeat(100);
+    let mut reasons = HashSet::new();
+    for seed in 1..=12 {
+        let mut random = Random::new(seed);
+        let clock = TestClock::default();
+        let limit = [0, 5, 64, 400, 20_000, 1 << 30][seed as usize % 6];
+        let mut settings = limiter::builder(&clock).key_limit(limit).max_tenants(2).max_memory_bytes(1 << 20);
+        if seed > 6 {
+            settings = settings.quota(Quota::per_hour(300.0, 0.5).unwrap());
+        }
+        let [single, mut many] = [(); 2].map(|()| settings.clone().build().unwrap());
+        for round in 0..150 {
+            // Without a pause, the largest limit fills the memory.
+            let most_ms = [1, WINDOW_MS / 20, WINDOW_MS / 20, WINDOW_MS][random.below(4) as usize];
+            clock.pass(if limit > 20_000 { 0 } else { random.below(most_ms) });
+            let tenant = ["acme", "acme", &long_name, "globex"][random.below(4) as usize];
+            let count = [0, 1, 2, 64, 65, random.below(3 + limit.min(20_000))][random.below(6) as usize];
+            let keys: Vec<_> = (0..count).map(|_| random.below(3 + 2 * limit)).collect();
+            let answers: Vec<_> = keys.iter().map(|key| single.check(tenant, key)).collect();
+            assert!(many.check_many(tenant, &keys) == answers, "seed {seed}, round {round}");
+            assert_eq!(many.usage(tenant), single.usage(tenant), "seed {seed}, round {round}");
+            assert_eq!(many.refused_for_room(), single.refused_for_room(), "seed {seed}, round {round}");
+            reasons.extend(answers.iter().filter_map(|answer| Some(answer.err()?.reason())));
+            for key in keys.iter().take(3) {
+                assert_eq!(many.forget(tenant, key), single.forget(tenant, key));
+            }
+        }
+        // Both have renewed the same keys.
+        many = settings.restore(&many.snapshot().unwrap()).unwrap();
+        clock.pass(WINDOW_MS);
+        assert_eq!(many.usage("acme").active_keys, single.usage("acme").active_keys, "seed {seed}");
+    }
+    assert_eq!(reasons.len(), 4, "{reasons:?}");
+}
+
+#[test]
+fn threads_that_bring_many_keys_fill_a_key_limit_exactly() {
+    let limiter = limiter::builder(&TestClock::default()).key_limit(5_000).build().unwrap();
+    let answers = in_threads(|_| limiter.check_many("acme", 0..20_000));
+    for of_thread in &answers {
+        assert!(of_thread.iter().enumerate().all(|(key, answer)| answer.is_ok() == (key < 5_000)));
+    }
+    assert_eq!(limiter.usage("acme").refusals, 15_000 * answers.len() as u64);
+}
+
+#[test]
+fn the_last_key_of_a_slow_iterator_stays_active_for_its_window() {
+    let clock = TestClock::default();
+    let limiter = limiter::builder(&clock).key_limit(1_000).build().unwrap();
+    let _ = limiter.check_many("acme", (0..200).inspect(|_| _ = clock.pass(WINDOW_MS)));
+    clock.pass(WINDOW_MS);
+    assert!(limiter.is_active("acme", 199));
 }

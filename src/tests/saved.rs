@@ -57,7 +57,7 @@ fn a_file_may_be_missing_but_not_damaged() {
 
 #[test]
 fn tenants_keep_their_names_from_version_to_version() {
-    let name_of = |tenant| NameBuffer::default().name_of(tenant, 7).text.to_owned();
+    let name_of = |tenant| NameBuffer::default().name_of(tenant, 7).text().to_owned();
     assert_eq!(name_of(Key::Text("acme")), "acme");
     assert_eq!(name_of(Key::Integer(130)).as_bytes(), [0, 2, 1, 0, 0, 0, 0, 0, 0, 0, 0]);
     let hashed = [0, 83, 36, 80, 93, 122, 119, 42, 115, 11, 0, 42, 72, 32, 36, 42, 109, 60, 9, 106, 1];

@@ -19,13 +19,28 @@ struct Host {
 }
 
 impl Host {
+    /// Makes one call for each step, but a single one for all `Check` steps in a row.
     fn run(&self, steps: impl IntoIterator<Item = Step>) -> Vec<Event> {
-        let event = |step| {
+        let key_to_check = |step: &Step| if let Step::Check(key) = *step { Some(key) } else { None };
+        let steps = Vec::from_iter(steps);
+        let mut events = Vec::new();
+        for call in steps.chunk_by(|one, next| key_to_check(one).and(key_to_check(next)).is_some()) {
             let began = self.moments.fetch_add(1, Relaxed);
-            let answer = self.answer(step);
-            Event { began, ended: self.moments.fetch_add(1, Relaxed), step, answer }
-        };
-        steps.into_iter().map(event).collect()
+            let answers = if key_to_check(&call[0]).is_some() {
+                let answers = self.limiter.check_many(TENANT, call.iter().filter_map(key_to_check));
+                answers.iter().map(|answer| Answer::Is(answer.is_ok())).collect()
+            } else {
+                vec![self.answer(call[0])]
+            };
+            let ended = self.moments.fetch_add(1, Relaxed);
+            events.extend(call.iter().zip(answers).map(|(&step, answer)| Event {
+                began,
+                ended,
+                step,
+                answer,
+            }));
+        }
+        events
     }
 
     fn answer(&self, step: Step) -> Answer {
@@ -52,9 +67,12 @@ fn any_steps(count: usize) -> Vec<Step> {
     let any = |_| {
         let key = below(KEYS) as u64;
         let other = one_of(&[Step::Forget(key), Step::Contains(key), Step::LiveKeys, Step::MustWait]);
-        one_of(&[Step::Track(key), Step::Track(key), Step::Reset, other, other])
+        if below(6) == 0 {
+            return (0..2 + below(2)).map(|_| Step::Check(below(KEYS) as u64)).collect();
+        }
+        vec![one_of(&[Step::Track(key), Step::Track(key), Step::Reset, other, other])]
     };
-    (0..count).map(any).collect()
+    (0..count).flat_map(any).collect()
 }
 
 #[test]

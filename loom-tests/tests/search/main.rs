@@ -104,7 +104,7 @@ impl Host {
                 engine.set_key_limit(NAME, limit, now_ms).unwrap();
                 Answer::Done
             }
-            Step::Reset => unreachable!("only a limiter has it"),
+            Step::Check(_) | Step::Reset => unreachable!("only a limiter has it"),
             Step::PassPeriod => {
                 self.now_ms.store(now_ms + PERIOD, Relaxed);
                 // So that no sweep finds the principal idle.

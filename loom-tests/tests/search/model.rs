@@ -6,10 +6,12 @@ use tollgate_loom_tests::{PERIOD, WINDOW};
 /// Time moves by whole periods, so each key expires after exactly so many.
 pub const PERIODS: u32 = (WINDOW / PERIOD) as u32;
 
-/// One atomic step. A call of `track_many` is one for each key.
+/// One atomic step. A call of `track_many` or `check_many` is one for each key.
 #[derive(Clone, Copy, Debug)]
 pub enum Step {
     Track(u64),
+    /// Like `Track`, but tells only whether the key passes.
+    Check(u64),
     Touch(u64),
     Remember(u64),
     Forget(u64),
@@ -52,6 +54,7 @@ impl Model {
     pub fn answer(&mut self, step: Step) -> Answer {
         match step {
             Step::Track(key) => self.track(key),
+            Step::Check(key) => Answer::Is(self.track(key) != Answer::Throttled),
             Step::Touch(key) => Answer::Is(self.touch(key)),
             Step::Remember(key) => {
                 self.ages.insert(key, 0);

@@ -78,6 +78,12 @@ impl Engine {
     ) {
         assert_eq!(keys.len(), decisions.len(), "each key needs a place for its decision");
         let operation = Operation::Charge { source };
+        // To prepare a group takes longer than a single call.
+        if let [key] = *keys {
+            let answer = |outcome, spread| self.decision(outcome, spread);
+            decisions[0] = self.decide_one(principal, key, operation, now_ms, answer);
+            return;
+        }
         let begun = self.begin(principal.id(), operation, now_ms);
         let mut decided = begun.map_or(0, |call| self.decide_groups(call, keys, decisions));
         while decided < keys.len() {

@@ -10,8 +10,9 @@
 use super::descriptor::Finished;
 use super::{PrincipalId, PrincipalValue, Shared};
 use crate::decision::Refusal;
-use crate::engine::keys::{Found, table::Table};
+use crate::engine::keys::{Found, table::FoundGroup, table::Table};
 use crate::engine::limits::OwnLimits;
+use crate::engine::name::Label;
 use crate::quota::state::{Payment, QuotaState, Refused};
 use crate::ring::{HashedKey, Layer, Window};
 use crate::sync::Arc;
@@ -113,6 +114,21 @@ impl<'a> State<'a> {
         self.principal.keys.count_recent(keys, seed, self.window)
     }
 
+    /// Looks for a group of keys at once. Returns `None` unless all keys are in a table.
+    #[inline]
+    pub(crate) fn find_group(&self, keys: &[u64], seed: u64) -> Option<FoundGroup> {
+        self.principal.keys.find_group(keys, seed, self.window)
+    }
+
+    pub(crate) fn live_count(&self) -> u64 {
+        self.principal.keys.live_count(self.window).saturating_add(self.finished.keys_in_layer.into())
+    }
+
+    /// Returns the principal's name and its label.
+    pub(crate) fn name_and_label(&self) -> (Arc<str>, Option<Arc<Label>>) {
+        (Arc::clone(&self.principal.name), self.principal.label.clone())
+    }
+
     /// Whether a token bucket limits the principal's new keys.
     pub(crate) fn has_token_bucket(&self) -> bool {
         self.principal.quota_state.quota().is_some() && !self.principal.quota_state.is_windowed()
@@ -136,7 +152,7 @@ impl<'a> State<'a> {
     /// Returns what one new key would take from the quota. If the quota or the key limit refuses
     /// the key, returns the reason and the time to wait.
     #[inline(always)]
-    pub(super) fn payment(&self, source: Option<u64>) -> Result<Payment, (Refusal, Refused)> {
+    pub(crate) fn payment(&self, source: Option<u64>) -> Result<Payment, (Refusal, Refused)> {
         /// The time over which retries are spread after a refusal by the key limit. It can be
         /// short, because keys expire in batches, which makes room for many callers at once.
         const SPREAD_MS: u64 = 1000;
