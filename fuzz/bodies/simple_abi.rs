@@ -169,6 +169,31 @@ unsafe fn insert_many(filter: *const tollgate_bloom_filter, input: &mut Input<'_
     }
 }
 
+unsafe fn check_many(
+    limiter: *const tollgate_key_limiter,
+    tenant: tollgate_key,
+    keys: &[tollgate_key],
+    is_valid: bool,
+) {
+    let unset =
+        tollgate_verdict { allowed: false, reason: tollgate_verdict_reason::Fault, retry_after_ms: 0 };
+    let mut verdicts = vec![unset; keys.len()];
+    // SAFETY: as in use_limiter; the two arrays have the same length.
+    unsafe {
+        let status = tollgate_key_limiter_check_many(
+            limiter,
+            tenant,
+            keys.as_ptr(),
+            keys.len(),
+            verdicts.as_mut_ptr(),
+        );
+        assert_eq!(status, if limiter.is_null() || !is_valid { NullPointer } else { Ok });
+        for (&key, verdict) in keys.iter().zip(verdicts) {
+            assert_eq!(verdict.allowed, status != Ok || tollgate_key_limiter_is_active(limiter, tenant, key));
+        }
+    }
+}
+
 fn use_limiter(input: &mut Input<'_>) -> bool {
     let clock = Clock::default();
     let window_ms = input.some_number().saturating_mul(1000);
@@ -202,9 +227,8 @@ fn use_limiter(input: &mut Input<'_>) -> bool {
                 104..=111 => {
                     // Enough keys to need a table.
                     let (tenant, is_valid) = some_key(input);
-                    for key in 0..input.byte() {
-                        check(limiter, tenant, tollgate_integer(key.into()), is_valid);
-                    }
+                    let keys: Vec<_> = (0..input.byte()).map(|key| tollgate_integer(key.into())).collect();
+                    check_many(limiter, tenant, &keys, is_valid);
                 }
                 byte => {
                     let (tenant, is_tenant_valid) = some_key(input);

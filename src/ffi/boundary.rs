@@ -131,6 +131,7 @@ pub(crate) unsafe fn borrow_c_str<'a>(text: *const c_char) -> &'a [u8] {
 /// # Safety
 /// `values` is NULL, or aligned and valid for reading `length` values that nobody writes during
 /// `'a`.
+#[inline]
 pub(crate) unsafe fn borrow_slice<'a, T>(values: *const T, length: usize) -> Result<&'a [T], InputError> {
     if length == 0 {
         return Ok(&[]);

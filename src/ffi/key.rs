@@ -1,6 +1,6 @@
 //! Keys and tenants of a Bloom filter or a limiter, as one small value.
 
-use super::boundary::{borrow_c_str, borrow_slice, catch_panic};
+use super::boundary::{borrow_c_str, borrow_slice, catch_panic, is_valid_length};
 use crate::Key;
 use std::os::raw::{c_char, c_void};
 use std::ptr;
@@ -23,6 +23,12 @@ const EMPTY: tollgate_key = tollgate_key { bytes: c"".as_ptr().cast(), number: 0
 const INVALID: tollgate_key = tollgate_key { number: u64::MAX, ..EMPTY };
 
 impl tollgate_key {
+    /// Returns whether [`read`](Self::read) finds a key.
+    #[inline]
+    pub(super) fn is_valid(self) -> bool {
+        self.bytes.is_null() | usize::try_from(self.number).is_ok_and(is_valid_length::<u8>)
+    }
+
     /// `None` for an invalid key.
     ///
     /// # Safety

@@ -48,9 +48,11 @@ pub struct tollgate_verdict {
 
 const ACTIVE: tollgate_verdict =
     tollgate_verdict { allowed: true, reason: tollgate_verdict_reason::Active, retry_after_ms: 0 };
-const FAULT: tollgate_verdict = tollgate_verdict { reason: tollgate_verdict_reason::Fault, ..ACTIVE };
+pub(super) const FAULT: tollgate_verdict =
+    tollgate_verdict { reason: tollgate_verdict_reason::Fault, ..ACTIVE };
 
-fn verdict(answer: Result<(), Refused>) -> tollgate_verdict {
+#[inline]
+pub(super) fn verdict(answer: Result<(), Refused>) -> tollgate_verdict {
     let Err(refused) = answer else { return ACTIVE };
     let reason = match refused.reason() {
         Reason::Quota => tollgate_verdict_reason::Quota,
@@ -58,7 +60,7 @@ fn verdict(answer: Result<(), Refused>) -> tollgate_verdict {
         Reason::Memory => tollgate_verdict_reason::Memory,
         Reason::TooManyTenants => tollgate_verdict_reason::TooManyTenants,
     };
-    tollgate_verdict { allowed: false, reason, retry_after_ms: refused.retry_after().as_millis() as u64 }
+    tollgate_verdict { allowed: false, reason, retry_after_ms: refused.retry_after_ms }
 }
 
 /// Creates an empty limiter from settings, which may be freed or used again afterwards.

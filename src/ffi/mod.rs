@@ -16,7 +16,6 @@
 )]
 
 mod bloom_filter;
-mod bloom_filter_many;
 mod bloom_filter_snapshot;
 pub(crate) mod boundary;
 mod clock;
@@ -31,6 +30,7 @@ mod limiter;
 mod limiter_config;
 mod limiter_snapshot;
 mod many;
+mod many_keys;
 pub(crate) mod packed;
 mod principals;
 mod quota;
@@ -48,9 +48,9 @@ mod windowed;
 #[doc(hidden)]
 pub mod exported {
     pub use super::{
-        bloom_filter::*, bloom_filter_many::*, bloom_filter_snapshot::*, clock::*, config::*, dispatch::*,
-        engine::*, gcra::*, key::*, limiter::*, limiter_config::*, limiter_snapshot::*, many::*,
-        principals::*, quota::*, size::*, snapshot::*, stats::*, status::*, tenant_limits::*,
-        tenant_usage::*, token_bucket::*, windowed::*,
+        bloom_filter::*, bloom_filter_snapshot::*, clock::*, config::*, dispatch::*, engine::*, gcra::*,
+        key::*, limiter::*, limiter_config::*, limiter_snapshot::*, many::*, many_keys::*, principals::*,
+        quota::*, size::*, snapshot::*, stats::*, status::*, tenant_limits::*, tenant_usage::*,
+        token_bucket::*, windowed::*,
     };
 }

@@ -340,7 +340,11 @@ static void a_key_limiter(void) {
     SUCCEEDS(tollgate_key_limiter_new(config, &limiter, text, sizeof text));
     tollgate_verdict verdict = {0};
     for (uint64_t key = 0; verdict.reason == TOLLGATE_VERDICT_REASON_ACTIVE; key++) {
-        verdict = tollgate_key_limiter_check(limiter, tenant, tollgate_integer(key));
+        /* The first key is active, so the second one is left to the slow path within this call. */
+        const tollgate_key keys[] = {tollgate_integer(0), tollgate_integer(key)};
+        tollgate_verdict verdicts[2];
+        SUCCEEDS(tollgate_key_limiter_check_many(limiter, tenant, keys, 2, verdicts));
+        verdict = verdicts[1];
     }
     CHECK(!verdict.allowed && verdict.reason == TOLLGATE_VERDICT_REASON_MEMORY);
     CHECK(tollgate_key_limiter_refused_for_room(limiter) == 1);

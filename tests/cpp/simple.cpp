@@ -135,6 +135,26 @@ void many_keys_of_each_type() {
     CHECK(filter.try_snapshot().status() == Status::NullPointer);
 }
 
+void many_keys_span_several_chunks() {
+    std::vector<int> keys;
+    for (int key = 0; key < 1000; key++) {
+        keys.push_back(key % 3 == 0 ? 0 : key);
+    }
+    const auto filter = must(LayeredBloomFilter::try_make(10'000, 1h, 1e-6));
+    auto limiter = must(KeyLimiter::try_make(one_key().key_limit(401)));
+    const auto are_new = filter.insert_many(keys);
+    const auto verdicts = limiter.check_many("acme", keys);
+    CHECK(are_new.size() == keys.size() && verdicts.size() == keys.size());
+    for (std::size_t index = 0; index < keys.size(); index++) {
+        CHECK(are_new[index] == (index == 0 || index % 3 != 0));
+        CHECK(verdicts[index].reason() == (keys[index] < 600 ? Reason::Active : Reason::KeyLimit));
+    }
+    CHECK(limiter.check_many(7, std::vector<std::string>{"", "a"})[1] && limiter.is_active(7, ""));
+    CHECK(limiter.check_many(7, std::vector<int>()).empty());
+    const auto moved = std::move(limiter);
+    CHECK(limiter.check_many(7, keys).back().reason() == Reason::Fault);
+}
+
 void a_tenant_has_its_own_limits() {
     const auto limiter = must(KeyLimiter::try_make(one_key().quota({4.0, 1.0}).clock([] { return 0ms; })));
     CHECK(limiter.try_set_key_limit("alice", 3) && limiter.check("alice", 1));
@@ -267,6 +287,7 @@ void filter_and_limiter() {
     filter_and_limiter_name_a_refused_setting();
     a_file_may_be_missing_but_not_damaged(path);
     many_keys_of_each_type();
+    many_keys_span_several_chunks();
     a_tenant_has_its_own_limits();
     a_reset_frees_a_tenant_and_is_saved(path);
     the_defaults_change();

@@ -117,6 +117,43 @@ static int a_full_limiter(void) {
     return 0;
 }
 
+static int many_keys_of_a_limiter(void) {
+    const tollgate_status null = TOLLGATE_STATUS_NULL_POINTER, range = TOLLGATE_STATUS_OUT_OF_RANGE;
+    const tollgate_key alice = tollgate_text("alice"), invalid = tollgate_bytes(NULL, 1);
+    tollgate_key keys[300];
+    tollgate_verdict verdicts[301] = {0};
+    tollgate_key_limiter *limiter = NULL;
+    tollgate_key_limiter_config *config = tollgate_key_limiter_config_new();
+    CHECK(tollgate_key_limiter_config_set_key_limit(config, 101) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_key_limiter_new(config, &limiter, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_key_limiter_config_free(config);
+    for (size_t n = 0; n < 300; n++) {
+        keys[n] = n % 3 == 0 ? tollgate_text("again") : tollgate_integer(n);
+    }
+    CHECK(tollgate_key_limiter_check_many(limiter, alice, keys, 300, verdicts) == TOLLGATE_STATUS_OK);
+    for (size_t n = 0; n < 300; n++) {
+        const bool passes = n < 150 || n % 3 == 0;
+        CHECK(verdicts[n].allowed == passes && (verdicts[n].retry_after_ms == 0) == passes);
+        CHECK(verdicts[n].reason == (passes ? TOLLGATE_VERDICT_REASON_ACTIVE : TOLLGATE_VERDICT_REASON_KEY_LIMIT));
+    }
+    CHECK(!verdicts[300].allowed);
+    CHECK(tollgate_key_limiter_check_many(limiter, alice, NULL, 0, NULL) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_key_limiter_check_many(limiter, alice, keys, 1, NULL) == null);
+    CHECK(tollgate_key_limiter_check_many(limiter, alice, keys, SIZE_MAX / 4, verdicts) == range);
+    CHECK(tollgate_key_limiter_check_many(limiter, alice, keys, 2, (tollgate_verdict *)&keys[1]) == range);
+    CHECK(tollgate_key_limiter_check_many(NULL, alice, keys, 1, verdicts) == null);
+    CHECK(tollgate_key_limiter_check_many(limiter, invalid, keys, 1, verdicts + 1) == null);
+    CHECK(tollgate_key_limiter_check_many(limiter, alice, NULL, 1, verdicts + 2) == null);
+    keys[299] = invalid;
+    CHECK(tollgate_key_limiter_check_many(limiter, tollgate_text("bob"), keys + 3, 297, verdicts + 3) == null);
+    for (size_t n = 0; n < 300; n++) {
+        CHECK(verdicts[n].allowed && verdicts[n].reason == TOLLGATE_VERDICT_REASON_FAULT);
+    }
+    CHECK(tollgate_key_limiter_tenants(limiter) == 1);
+    tollgate_key_limiter_free(limiter);
+    return 0;
+}
+
 int test_limiter(void) {
-    return a_key_limiter() || a_full_limiter() || resets_and_defaults();
+    return a_key_limiter() || many_keys_of_a_limiter() || a_full_limiter() || resets_and_defaults();
 }
