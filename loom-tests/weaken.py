@@ -10,7 +10,7 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 COPY = ROOT / "target/weakened"
-TESTS = ["filter", "orderings", "descriptor", "sources", "registry", "index", "rates"]
+TESTS = ["filter", "orderings", "descriptor", "sources", "registry", "index", "rates", "closing"]
 
 # What is weakened, the file under src/, a pattern, its replacement, and the models that must fail.
 ROWS: list[tuple[str, str, str, str, str]] = [
@@ -229,6 +229,24 @@ ROWS: list[tuple[str, str, str, str, str]] = [
     ("a count is stored, whatever came in between", "rate/windowed.rs",
      r"slot.word.compare_exchange_weak\(word, next, .*\)", "Ok(slot.word.swap(next, Relaxed))",
      "record_against_roll_over two_begin_the_same_sample two_record_and_one_rolls_over"),
+    ("a call has no fence after its note", "jni/closable/notes.rs",
+     r"fences::light\(\);", "",
+     "an_object_is_freed_once_and_after_its_last_call"),
+    ("a close has no fence before it reads the notes", "jni/closable/notes.rs",
+     r"fences::heavy\(\) && ", "",
+     "an_object_is_freed_once_and_after_its_last_call"),
+    ("a note is written relaxed", "jni/closable/notes.rs",
+     r"word, Release", "word, Relaxed",
+     "an_object_is_freed_once_and_after_its_last_call"),
+    ("a note is read relaxed", "jni/closable/notes.rs",
+     r"load\(Acquire\)", "load(Relaxed)",
+     "an_object_is_freed_once_and_after_its_last_call"),
+    ("each thread that finds no note frees the object", "jni/closable/notes.rs",
+     r" && !self.is_freed.swap.*", "",
+     "an_object_is_freed_once_and_after_its_last_call"),
+    ("a note is taken relaxed", "jni/closable/notes.rs",
+     r"BLANK, Acquire", "BLANK, Relaxed",
+     "a_note_that_changes_hands_hides_no_call"),
 ]
 
 

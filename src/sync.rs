@@ -5,6 +5,8 @@
 //! loom's, and with `tollgate_shuttle` shuttle's. What a checker cannot see into has a stand-in in
 //! src/sync/modelled.rs.
 
+#[cfg(all(feature = "jni", not(tollgate_loom)))]
+pub(crate) use std::sync::atomic::compiler_fence;
 pub(crate) use std::sync::{Arc, OnceLock};
 
 /// The two counts that an `Arc` allocates beside its value.

@@ -54,7 +54,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_free(_: Unused, _: Unused, hand
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_close(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { call_no_throw(handle, (), |cell: &Closable| cell.store(None)) };
+    unsafe { call_no_throw(handle, (), Closable::<Engine>::close) };
 }
 
 #[unsafe(no_mangle)]

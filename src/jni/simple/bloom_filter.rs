@@ -83,7 +83,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_restore<'frame>(
         } else {
             builder.build().map_err(|error| with_original_value(error, &numbers))?
         };
-        Ok(into_handle(Closable::new(Some(filter))))
+        Ok(into_handle(Closable::new(filter)))
     })
 }
 
@@ -97,7 +97,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_free(_: Unused, _: Unused
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_LayeredBloomFilter_close(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { call_no_throw(handle, (), |cell: &Closable<LayeredBloomFilter>| cell.store(None)) };
+    unsafe { call_no_throw(handle, (), Closable::<LayeredBloomFilter>::close) };
 }
 
 #[unsafe(no_mangle)]

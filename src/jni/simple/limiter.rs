@@ -93,7 +93,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_make<'frame>(
         } else {
             builder.build().map_err(|error| with_original_value(error, &numbers))?
         };
-        Ok(into_handle(Closable::new(Some(limiter))))
+        Ok(into_handle(Closable::new(limiter)))
     })
 }
 
@@ -107,7 +107,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_free(_: Unused, _: Unused, handle
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_KeyLimiter_close(_: Unused, _: Unused, handle: jlong) {
     // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { call_no_throw(handle, (), |cell: &Closable<KeyLimiter>| cell.store(None)) };
+    unsafe { call_no_throw(handle, (), Closable::<KeyLimiter>::close) };
 }
 
 /// Returns `KNOWN` or `NEW` if the key may pass, and otherwise the result of [`pack`].
