@@ -3,8 +3,8 @@
 //! `TollgateConfig.java` creates a native config for one call, and frees it after that call.
 
 use super::boundary::{
-    JavaException, Unused, call_with_env, drop_handle, into_handle, to_amount, to_jlong, try_borrow_handle,
-    with_original_value,
+    JavaException, Unused, call_lazy_env, call_with_env, drop_handle, into_handle, to_amount, to_jlong,
+    try_borrow_handle, with_original_value,
 };
 use super::quota::key_limit;
 use crate::{Config, Limiter, Quota};
@@ -51,7 +51,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_createConfig<'frame>(
     max_memory_bytes: jlong,
     seed: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         let is_given = |bit| given & bit != 0;
         let mut builder =
             Config::builder().seed(seed as u64).monotonic_clock(is_given(given::MONOTONIC_CLOCK));

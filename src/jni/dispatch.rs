@@ -1,7 +1,8 @@
 //! The native methods of `io.tollgate.DispatchEstimator`.
 
 use super::boundary::{
-    Unused, call_no_throw, call_with_env, drop_handle, into_handle, to_amount, try_borrow_handle,
+    Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, into_handle, to_amount,
+    try_borrow_handle,
 };
 use crate::rate::DispatchEstimator;
 use jni::EnvUnowned;
@@ -14,7 +15,7 @@ extern "system" fn Java_io_tollgate_DispatchEstimator_make<'frame>(
     _: JClass<'frame>,
     precise: jboolean,
 ) -> jlong {
-    call_with_env(&mut env, |_| Ok(into_handle(DispatchEstimator::new(precise))))
+    call_lazy_env(&mut env, |_| Ok(into_handle(DispatchEstimator::new(precise))))
 }
 
 #[unsafe(no_mangle)]
@@ -24,7 +25,7 @@ extern "system" fn Java_io_tollgate_DispatchEstimator_makeStartingAt<'frame>(
     precise: jboolean,
     messages_per_entry: jdouble,
 ) -> jlong {
-    call_with_env(&mut env, |_| Ok(into_handle(DispatchEstimator::starting_at(precise, messages_per_entry)?)))
+    call_lazy_env(&mut env, |_| Ok(into_handle(DispatchEstimator::starting_at(precise, messages_per_entry)?)))
 }
 
 #[unsafe(no_mangle)]

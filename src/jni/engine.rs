@@ -5,6 +5,7 @@ use super::boundary::{
     try_borrow_handle,
 };
 use super::closable::{Closable, engine_into_handle, if_open, open};
+use super::key::KeyBuffer;
 use super::principal::ask;
 use crate::ffi::packed::KIND_FAULT;
 use crate::{Config, Engine};
@@ -14,7 +15,7 @@ use jni::sys::{jboolean, jint, jlong};
 
 /// `NativeEngine.ABI_VERSION`. Raise both whenever a signature or a packed value of src/jni
 /// changes.
-const ABI_VERSION: jint = 8;
+const ABI_VERSION: jint = 9;
 
 /// Makes a call that must not throw, and returns its decision packed into a word.
 ///
@@ -37,7 +38,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_create<'frame>(
     _: JClass<'frame>,
     config: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/config.rs.
         let config: &Config = unsafe { try_borrow_handle(config) }?;
         Ok(engine_into_handle(Engine::new(config.clone())))
@@ -269,14 +270,21 @@ extern "system" fn Java_io_tollgate_NativeEngine_intern<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    name: JString<'frame>,
+    name: JByteArray<'frame>,
+    length: jlong,
+    w0: jlong,
+    w1: jlong,
+    w2: jlong,
+    w3: jlong,
+    w4: jlong,
     now_ms: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let name = name.try_to_string(env)?;
-        Ok(engine.intern(&name, to_time_ms(now_ms)).id().0 as jlong)
+        let mut buffer = KeyBuffer::new();
+        let name = buffer.name(env, &name, length, Some([w0, w1, w2, w3, w4]))?;
+        Ok(engine.intern(name, to_time_ms(now_ms)).id().0 as jlong)
     })
 }
 
@@ -286,12 +294,18 @@ extern "system" fn Java_io_tollgate_NativeEngine_keyOf<'frame>(
     _: JClass<'frame>,
     handle: jlong,
     bytes: JByteArray<'frame>,
+    length: jlong,
+    w0: jlong,
+    w1: jlong,
+    w2: jlong,
+    w3: jlong,
+    w4: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let bytes = env.convert_byte_array(&bytes)?;
-        Ok(engine.key_of(&bytes) as jlong)
+        let mut buffer = KeyBuffer::new();
+        Ok(engine.key_of(buffer.bytes(env, &bytes, length, Some([w0, w1, w2, w3, w4]))?) as jlong)
     })
 }
 
@@ -302,7 +316,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_sweep<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) -> jint {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         Ok(jint::try_from(engine.sweep(to_time_ms(now_ms)).principals).unwrap_or(jint::MAX))

@@ -1,7 +1,7 @@
 //! The native methods of `io.tollgate.Gcra`.
 
 use super::boundary::{
-    Unused, call_no_throw, call_with_env, drop_handle, into_handle, to_time_ms, to_wait_ms,
+    Unused, call_lazy_env, call_no_throw, drop_handle, into_handle, to_time_ms, to_wait_ms,
 };
 use crate::rate::{Gcra, Refill};
 use jni::EnvUnowned;
@@ -16,7 +16,7 @@ extern "system" fn Java_io_tollgate_Gcra_make<'frame>(
     capacity: jdouble,
     now_ms: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         Ok(into_handle(Gcra::full(Refill::per_hour(per_hour, capacity)?, to_time_ms(now_ms))))
     })
 }

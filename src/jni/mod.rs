@@ -9,12 +9,14 @@
 #![allow(unsafe_code, reason = "the JVM passes raw pointers")]
 #![allow(non_snake_case, reason = "the JVM finds native methods by these names")]
 
+mod arrays;
 mod boundary;
 mod closable;
 mod config;
 mod dispatch;
 mod engine;
 mod gcra;
+mod key;
 mod many;
 mod principal;
 mod quota;

@@ -12,7 +12,7 @@ use jni::sys::jlong;
 use jni::{EnvUnowned, jni_sig, jni_str};
 
 /// Returns a second reference to the environment of the running native method.
-pub(super) fn copy_of<'frame>(env: &EnvUnowned<'frame>) -> EnvUnowned<'frame> {
+fn copy_of<'frame>(env: &EnvUnowned<'frame>) -> EnvUnowned<'frame> {
     // SAFETY: the pointer is valid on this thread for all of `'frame`, and the copy can leave
     // neither.
     unsafe { EnvUnowned::from_raw(env.as_raw()) }

@@ -1,11 +1,12 @@
 //! The native methods of `io.tollgate.NativeEngine` for quotas and key limits.
 
-use super::boundary::{JavaException, call_lazy_env, call_with_env, to_jlong, to_time_ms};
+use super::boundary::{JavaException, call_lazy_env, to_jlong, to_time_ms};
 use super::closable::open;
+use super::key::KeyBuffer;
 use super::principal::ask;
 use crate::{Engine, Quota};
 use jni::EnvUnowned;
-use jni::objects::{JClass, JObject, JString};
+use jni::objects::{JByteArray, JClass, JObject};
 use jni::sys::{jboolean, jdouble, jlong};
 
 /// `Tollgate.NO_KEY_LIMIT`.
@@ -24,18 +25,20 @@ extern "system" fn Java_io_tollgate_NativeEngine_setQuota<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    name: JString<'frame>,
+    name: JByteArray<'frame>,
+    length: jlong,
     per_hour: jdouble,
     burst: jdouble,
     now_ms: jlong,
 ) {
-    call_with_env(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let quota = Quota::per_hour(per_hour, burst)?;
-        let name = name.try_to_string(env)?;
+        let mut buffer = KeyBuffer::new();
+        let name = buffer.name(env, &name, length, None)?;
         engine
-            .set_quota(&name, Some(quota), to_time_ms(now_ms))
+            .set_quota(name, Some(quota), to_time_ms(now_ms))
             .map_err(|full| JavaException::Full(full.to_string()))
     });
 }
@@ -45,16 +48,16 @@ extern "system" fn Java_io_tollgate_NativeEngine_setUnlimited<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    name: JString<'frame>,
+    name: JByteArray<'frame>,
+    length: jlong,
     now_ms: jlong,
 ) {
-    call_with_env(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let name = name.try_to_string(env)?;
-        engine
-            .set_quota(&name, None, to_time_ms(now_ms))
-            .map_err(|full| JavaException::Full(full.to_string()))
+        let mut buffer = KeyBuffer::new();
+        let name = buffer.name(env, &name, length, None)?;
+        engine.set_quota(name, None, to_time_ms(now_ms)).map_err(|full| JavaException::Full(full.to_string()))
     });
 }
 
@@ -63,14 +66,16 @@ extern "system" fn Java_io_tollgate_NativeEngine_clearQuota<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    name: JString<'frame>,
+    name: JByteArray<'frame>,
+    length: jlong,
     now_ms: jlong,
 ) {
-    call_with_env(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let name = name.try_to_string(env)?;
-        engine.clear_quota(&name, to_time_ms(now_ms));
+        let mut buffer = KeyBuffer::new();
+        let name = buffer.name(env, &name, length, None)?;
+        engine.clear_quota(name, to_time_ms(now_ms));
         Ok(())
     });
 }
@@ -84,7 +89,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_setDefaultQuota<'frame>(
     burst: jdouble,
     now_ms: jlong,
 ) {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         engine.set_default_quota(Some(Quota::per_hour(per_hour, burst)?), to_time_ms(now_ms));
@@ -99,7 +104,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_clearDefaultQuota<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         engine.set_default_quota(None, to_time_ms(now_ms));
@@ -112,17 +117,19 @@ extern "system" fn Java_io_tollgate_NativeEngine_setKeyLimit<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    name: JString<'frame>,
+    name: JByteArray<'frame>,
+    length: jlong,
     keys: jlong,
     now_ms: jlong,
 ) {
-    call_with_env(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let limit = key_limit(keys)?;
-        let name = name.try_to_string(env)?;
+        let mut buffer = KeyBuffer::new();
+        let name = buffer.name(env, &name, length, None)?;
         engine
-            .set_key_limit(&name, limit, to_time_ms(now_ms))
+            .set_key_limit(name, limit, to_time_ms(now_ms))
             .map_err(|full| JavaException::Full(full.to_string()))
     });
 }
@@ -132,14 +139,16 @@ extern "system" fn Java_io_tollgate_NativeEngine_clearKeyLimit<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
-    name: JString<'frame>,
+    name: JByteArray<'frame>,
+    length: jlong,
     now_ms: jlong,
 ) {
-    call_with_env(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let name = name.try_to_string(env)?;
-        engine.clear_key_limit(&name, to_time_ms(now_ms));
+        let mut buffer = KeyBuffer::new();
+        let name = buffer.name(env, &name, length, None)?;
+        engine.clear_key_limit(name, to_time_ms(now_ms));
         Ok(())
     });
 }
@@ -152,7 +161,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_setDefaultKeyLimit<'frame>(
     keys: jlong,
     now_ms: jlong,
 ) {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         engine.set_default_key_limit(key_limit(keys)?, to_time_ms(now_ms));

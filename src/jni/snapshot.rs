@@ -64,17 +64,12 @@ extern "system" fn Java_io_tollgate_NativeEngine_writeSnapshot<'frame>(
 
 /// Like `convert_byte_array`, which ends the process if the system has no memory.
 pub(super) fn copy_of(env: &Env<'_>, array: &JByteArray<'_>) -> Result<Vec<u8>, JavaException> {
-    const CHUNK: usize = 4096;
     let length = array.len(env)?;
     let mut bytes = Vec::new();
     let failed = |_| JavaException::Io(out_of_memory("a copy of the snapshot", length as u64).to_string());
     bytes.try_reserve_exact(length).map_err(failed)?;
-    let mut buffer = [0; CHUNK];
-    for start in (0..length).step_by(CHUNK) {
-        let chunk = &mut buffer[..CHUNK.min(length - start)];
-        array.get_region(env, start as jint, chunk)?;
-        bytes.extend(chunk.iter().map(|&byte| byte as u8));
-    }
+    bytes.resize(length, 0);
+    array.get_region(env, 0, bytemuck::cast_slice_mut(&mut bytes))?;
     Ok(bytes)
 }
 

@@ -1,12 +1,16 @@
 //! The native methods of `io.tollgate.NativeEngine` that read counters.
 
-use super::boundary::{call_with_env, to_jlong, to_time_ms};
+use super::arrays::{write_doubles, write_longs};
+use super::boundary::{call_lazy_env, to_jlong, to_time_ms};
 use super::closable::open;
-use super::principal::{ask, copy_of};
+use super::principal::ask;
 use crate::Stats;
 use jni::EnvUnowned;
 use jni::objects::{JClass, JDoubleArray, JLongArray, JObject};
 use jni::sys::{jdouble, jint, jlong};
+
+/// `NativeEngine.MAX_SOURCES`.
+const MAX_SOURCES: usize = 64;
 
 /// The counts, and then the gauges, in the order of the components of `TollgateStats`.
 fn spread(stats: &Stats) -> ([jlong; 8], [jdouble; 5]) {
@@ -36,19 +40,21 @@ extern "system" fn Java_io_tollgate_NativeEngine_stats<'frame>(
     counts: JLongArray<'frame>,
     gauges: JDoubleArray<'frame>,
 ) {
-    let unowned = copy_of(&env);
-    call_with_env(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let stats = ask(&unowned, &principal, id, |principal| engine.stats(principal, to_time_ms(now_ms)));
+        let stats = ask(env, &principal, id, |principal| engine.stats(principal, to_time_ms(now_ms)));
         let (c, g) = spread(&stats);
-        counts.set_region(env, 0, &c)?;
-        gauges.set_region(env, 0, &g)?;
+        // SAFETY: `NativeAnswers` passes arrays of these lengths.
+        unsafe {
+            write_longs(env, &counts, 0, &c);
+            write_doubles(env, &gauges, 0, &g);
+        }
         Ok(())
     });
 }
 
-/// Writes the heaviest sources and their counts, as many as the arrays take. Returns their number.
+/// Writes the heaviest sources and their counts, and returns their number.
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_sources<'frame>(
     mut env: EnvUnowned<'frame>,
@@ -60,17 +66,18 @@ extern "system" fn Java_io_tollgate_NativeEngine_sources<'frame>(
     sources: JLongArray<'frame>,
     new_pids: JDoubleArray<'frame>,
 ) -> jint {
-    let unowned = copy_of(&env);
-    call_with_env(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        let mut held =
-            ask(&unowned, &principal, id, |principal| engine.sources(principal, to_time_ms(now_ms)));
-        held.truncate(sources.len(env)?);
+        let mut held = ask(env, &principal, id, |principal| engine.sources(principal, to_time_ms(now_ms)));
+        held.truncate(MAX_SOURCES);
         let keys: Vec<_> = held.iter().map(|count| count.source as jlong).collect();
         let counts: Vec<_> = held.iter().map(|count| count.new_ids).collect();
-        sources.set_region(env, 0, &keys)?;
-        new_pids.set_region(env, 0, &counts)?;
+        // SAFETY: `NativeAnswers` passes arrays of `MAX_SOURCES` elements.
+        unsafe {
+            write_longs(env, &sources, 0, &keys);
+            write_doubles(env, &new_pids, 0, &counts);
+        }
         Ok(jint::try_from(held.len()).unwrap_or(jint::MAX))
     })
 }
@@ -84,7 +91,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_totals<'frame>(
     counts: JLongArray<'frame>,
     gauges: JDoubleArray<'frame>,
 ) {
-    call_with_env(&mut env, |env| {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let totals = engine.totals(to_time_ms(now_ms));
@@ -96,9 +103,12 @@ extern "system" fn Java_io_tollgate_NativeEngine_totals<'frame>(
             totals.memory_bytes,
             totals.time_jumps,
         ];
-        counts.set_region(env, 0, &c)?;
-        counts.set_region(env, 8, &rest.map(to_jlong))?;
-        gauges.set_region(env, 0, &g)?;
+        // SAFETY: `NativeAnswers` passes arrays of these lengths.
+        unsafe {
+            write_longs(env, &counts, 0, &c);
+            write_longs(env, &counts, 8, &rest.map(to_jlong));
+            write_doubles(env, &gauges, 0, &g);
+        }
         Ok(())
     });
 }
@@ -109,7 +119,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_ignoredSources<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         Ok(to_jlong(engine.ignored_sources()))
@@ -122,7 +132,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_refusedForMemory<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         Ok(to_jlong(engine.refused_for_memory()))

@@ -1,7 +1,7 @@
 //! The native methods of `io.tollgate.WindowedRate`.
 
 use super::boundary::{
-    JavaException, Unused, call_no_throw, call_with_env, drop_handle, into_handle, to_amount, to_jlong,
+    JavaException, Unused, call_lazy_env, call_no_throw, drop_handle, into_handle, to_amount, to_jlong,
     to_time_ms, with_original_value,
 };
 use crate::rate::{Policy, WindowedRate};
@@ -27,7 +27,7 @@ extern "system" fn Java_io_tollgate_WindowedRate_make<'frame>(
     samples: jint,
     sample_ms: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         let given = [("samples", samples.into()), ("sample_ms", sample_ms)];
         // A negative number becomes 0, which is out of range for both. So it is refused, under its
         // own name.

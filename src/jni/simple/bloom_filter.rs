@@ -1,6 +1,6 @@
 //! The native methods of `io.tollgate.LayeredBloomFilter`.
 
-use super::{call_time, key::KeyBuffer, not_restored, replaced_time, window};
+use super::{call_time, not_restored, replaced_time, window};
 use crate::LayeredBloomFilter;
 use crate::file;
 use crate::jni::boundary::{
@@ -8,6 +8,7 @@ use crate::jni::boundary::{
     to_jlong, with_original_value,
 };
 use crate::jni::closable::{Closable, open_as};
+use crate::jni::key::KeyBuffer;
 use crate::jni::snapshot::{copy_of, to_array};
 use jni::EnvUnowned;
 use jni::objects::{JByteArray, JClass, JString};
@@ -100,39 +101,29 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_close(_: Unused, _: Unuse
     unsafe { call_no_throw(handle, (), Closable::<LayeredBloomFilter>::close) };
 }
 
+/// Inserts a key, or with `inserts` false looks it up.
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_LayeredBloomFilter_insert<'frame>(
+extern "system" fn Java_io_tollgate_LayeredBloomFilter_one<'frame>(
     mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
+    _: Unused,
     handle: jlong,
+    inserts: jboolean,
     key_bytes: JByteArray<'frame>,
     key: jlong,
+    k0: jlong,
+    k1: jlong,
+    k2: jlong,
+    k3: jlong,
+    k4: jlong,
     now_ms: jlong,
 ) -> jboolean {
     call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         let mut key_buffer = KeyBuffer::new();
-        let key = key_buffer.read(env, &key_bytes, key)?;
-        Ok(filter.insert_at(key, || call_time(now_ms, filter.clock())))
-    })
-}
-
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_LayeredBloomFilter_contains<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    key_bytes: JByteArray<'frame>,
-    key: jlong,
-    now_ms: jlong,
-) -> jboolean {
-    call_lazy_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
-        let mut key_buffer = KeyBuffer::new();
-        let key = key_buffer.read(env, &key_bytes, key)?;
-        Ok(filter.contains_at(key, || call_time(now_ms, filter.clock())))
+        let key = key_buffer.key(env, &key_bytes, key, Some([k0, k1, k2, k3, k4]))?;
+        let read_clock = || call_time(now_ms, filter.clock());
+        Ok(if inserts { filter.insert_at(key, read_clock) } else { filter.contains_at(key, read_clock) })
     })
 }
 
@@ -142,7 +133,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_memoryBytes<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         Ok(to_jlong(filter.memory_bytes()))
@@ -155,7 +146,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_lostKeys<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         Ok(to_jlong(filter.lost_keys()))
@@ -201,7 +192,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_estimatedKeys<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let filter = unsafe { open_as::<LayeredBloomFilter>(handle, CLASS) }?;
         Ok(to_jlong(filter.estimated_keys_at(call_time(now_ms, filter.clock()))))

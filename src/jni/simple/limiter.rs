@@ -1,18 +1,19 @@
 //! The native methods of `io.tollgate.KeyLimiter`.
 
-use super::{call_time, key::KeyBuffer, not_restored, replaced_time, window};
+use super::{call_time, not_restored, replaced_time, window};
 use crate::file;
 use crate::jni::boundary::{
     JavaException, Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, into_handle, to_amount,
     to_jlong, with_original_value,
 };
 use crate::jni::closable::{Closable, open_as};
+use crate::jni::key::KeyBuffer;
 use crate::jni::quota::key_limit;
 use crate::jni::snapshot::{copy_of, to_array};
 use crate::{KeyLimiter, Quota};
 use jni::EnvUnowned;
 use jni::objects::{JByteArray, JClass, JString};
-use jni::sys::{jboolean, jdouble, jint, jlong};
+use jni::sys::{jdouble, jint, jlong};
 use std::path::Path;
 use std::time::Duration;
 
@@ -32,10 +33,16 @@ mod given {
     pub const MAX_MEMORY_BYTES: i32 = 1 << 4;
 }
 
+/// The calls about one key. `KeyLimiter` has the same numbers.
+mod operation {
+    pub const INSERT: i32 = 0;
+    pub const IS_ACTIVE: i32 = 1;
+    pub const FORGET: i32 = 2;
+}
+
 /// The reason's number in the low bits, and the milliseconds to wait above them.
-fn pack(refused: crate::Refused) -> jlong {
-    let longest_ms = u128::from(u64::MAX >> REASON_BITS);
-    let wait_ms = refused.retry_after().as_millis().min(longest_ms) as u64;
+pub(super) fn pack(refused: crate::Refused) -> jlong {
+    let wait_ms = refused.retry_after_ms.min(u64::MAX >> REASON_BITS);
     (wait_ms << REASON_BITS | refused.reason() as u64) as jlong
 }
 
@@ -110,71 +117,46 @@ extern "system" fn Java_io_tollgate_KeyLimiter_close(_: Unused, _: Unused, handl
     unsafe { call_no_throw(handle, (), Closable::<KeyLimiter>::close) };
 }
 
-/// Returns `KNOWN` or `NEW` if the key may pass, and otherwise the result of [`pack`].
+/// Makes one of the calls of [`operation`] about a key. An insert returns `KNOWN` or `NEW` if the
+/// key may pass, and otherwise the result of [`pack`]. The others return 1 for `true`.
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_check<'frame>(
+extern "system" fn Java_io_tollgate_KeyLimiter_one<'frame>(
     mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
+    _: Unused,
     handle: jlong,
+    operation: jint,
     tenant_bytes: JByteArray<'frame>,
     tenant: jlong,
+    t0: jlong,
+    t1: jlong,
+    t2: jlong,
+    t3: jlong,
+    t4: jlong,
     key_bytes: JByteArray<'frame>,
     key: jlong,
+    k0: jlong,
+    k1: jlong,
+    k2: jlong,
+    k3: jlong,
+    k4: jlong,
     now_ms: jlong,
 ) -> jlong {
     call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut tenant_buffer = KeyBuffer::new();
-        let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
+        let tenant = tenant_buffer.key(env, &tenant_bytes, tenant, Some([t0, t1, t2, t3, t4]))?;
         let mut key_buffer = KeyBuffer::new();
-        let key = key_buffer.read(env, &key_bytes, key)?;
-        let answer = limiter.insert_at(tenant, key, call_time(now_ms, limiter.clock()));
-        Ok(answer.map_or_else(pack, |is_new| if is_new { NEW } else { KNOWN }))
-    })
-}
-
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_isActive<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    tenant_bytes: JByteArray<'frame>,
-    tenant: jlong,
-    key_bytes: JByteArray<'frame>,
-    key: jlong,
-    now_ms: jlong,
-) -> jboolean {
-    call_lazy_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        let mut tenant_buffer = KeyBuffer::new();
-        let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
-        let mut key_buffer = KeyBuffer::new();
-        let key = key_buffer.read(env, &key_bytes, key)?;
-        Ok(limiter.is_active_at(tenant, key, call_time(now_ms, limiter.clock())))
-    })
-}
-
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_forget<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    tenant_bytes: JByteArray<'frame>,
-    tenant: jlong,
-    key_bytes: JByteArray<'frame>,
-    key: jlong,
-    now_ms: jlong,
-) -> jboolean {
-    call_lazy_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        let mut tenant_buffer = KeyBuffer::new();
-        let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
-        let mut key_buffer = KeyBuffer::new();
-        let key = key_buffer.read(env, &key_bytes, key)?;
-        Ok(limiter.forget_at(tenant, key, call_time(now_ms, limiter.clock())))
+        let key = key_buffer.key(env, &key_bytes, key, Some([k0, k1, k2, k3, k4]))?;
+        let now_ms = call_time(now_ms, limiter.clock());
+        match operation {
+            operation::INSERT => Ok(limiter
+                .insert_at(tenant, key, now_ms)
+                .map_or_else(pack, |is_new| if is_new { NEW } else { KNOWN })),
+            operation::IS_ACTIVE => Ok(limiter.is_active_at(tenant, key, now_ms).into()),
+            operation::FORGET => Ok(limiter.forget_at(tenant, key, now_ms).into()),
+            _ => Err(JavaException::Internal(format!("unknown call about a key: {operation}"))),
+        }
     })
 }
 
@@ -217,7 +199,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_advanceTime<'frame>(
     handle: jlong,
     now_ms: jlong,
 ) {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         limiter.engine.catch_up(call_time(now_ms, limiter.clock()));
@@ -231,7 +213,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_tenants<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         Ok(to_jlong(limiter.tenants()))
@@ -244,7 +226,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_tenantsLeftOut<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         Ok(to_jlong(limiter.restored().principals_left_out))
@@ -257,7 +239,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_memoryBytes<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         Ok(to_jlong(limiter.memory_bytes()))
@@ -270,7 +252,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_refusedForRoom<'frame>(
     _: JClass<'frame>,
     handle: jlong,
 ) -> jlong {
-    call_with_env(&mut env, |_| {
+    call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         Ok(to_jlong(limiter.refused_for_room()))

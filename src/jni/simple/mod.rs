@@ -3,7 +3,6 @@
 //! Their answers have no room for a fault, so each of them throws after an internal error.
 
 mod bloom_filter;
-mod key;
 mod limiter;
 mod many;
 mod tenant_limits;

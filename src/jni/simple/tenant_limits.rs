@@ -1,8 +1,9 @@
 //! The native methods of `io.tollgate.KeyLimiter` for the default limits and for single tenants.
 
-use super::{call_time, key::KeyBuffer, limiter::CLASS};
-use crate::jni::boundary::{JavaException, call_lazy_env, to_jlong};
+use super::{call_time, limiter::CLASS};
+use crate::jni::boundary::{JavaException, call_lazy_env};
 use crate::jni::closable::open_as;
+use crate::jni::key::KeyBuffer;
 use crate::jni::quota::key_limit;
 use crate::limiter::limits::Change;
 use crate::{KeyLimiter, Quota};
@@ -28,7 +29,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_change<'frame>(
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
         let mut tenant_buffer = KeyBuffer::new();
-        let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
+        let tenant = tenant_buffer.key(env, &tenant_bytes, tenant, None)?;
         let change = match kind {
             0 => Change::SetKeyLimit(key_limit(keys)?),
             1 => Change::ClearKeyLimit,
@@ -77,22 +78,4 @@ extern "system" fn Java_io_tollgate_KeyLimiter_setDefaultQuota<'frame>(
         limiter.set_default_quota_at(quota, call_time(now_ms, limiter.clock()));
         Ok(())
     });
-}
-
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_remaining<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    tenant_bytes: JByteArray<'frame>,
-    tenant: jlong,
-    now_ms: jlong,
-) -> jlong {
-    call_lazy_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        let mut tenant_buffer = KeyBuffer::new();
-        let tenant = tenant_buffer.read(env, &tenant_bytes, tenant)?;
-        Ok(to_jlong(limiter.usage_at(tenant, call_time(now_ms, limiter.clock())).remaining))
-    })
 }

@@ -1,12 +1,14 @@
 //! The native methods of `io.tollgate.KeyLimiter` that list tenants and read their usage.
 //!
-//! Both return bytes, which `TenantUsages.java` reads. So no Java code runs within a native call.
+//! Both give numbers and bytes to `TenantUsages.java`. So no Java code runs within a native call.
 
-use super::{call_time, key::KeyBuffer, limiter::CLASS};
-use crate::jni::boundary::{JavaException, call_with_env, to_jlong};
+use super::{call_time, limiter::CLASS};
+use crate::jni::arrays::write_longs;
+use crate::jni::boundary::{JavaException, call_lazy_env, call_with_env, to_jlong};
 use crate::jni::closable::open_as;
+use crate::jni::key::KeyBuffer;
 use crate::{Key, KeyLimiter, TenantUsage};
-use jni::objects::{JByteArray, JClass};
+use jni::objects::{JByteArray, JClass, JLongArray};
 use jni::sys::jlong;
 use jni::{Env, EnvUnowned};
 
@@ -16,12 +18,18 @@ const INTEGER: u8 = 1;
 const TEXT: u8 = 2;
 const BYTES: u8 = 3;
 
-fn write_usage(bytes: &mut Vec<u8>, usage: TenantUsage) {
+/// Returns the components of `KeyLimiter.Usage` in their order. The last word has both flags.
+fn words_of(usage: TenantUsage) -> [jlong; 7] {
     let quota = usage.quota.map_or([f64::NAN; 2], |quota| [quota.rate_per_hour(), quota.burst()]);
-    let counts = [usage.active_keys, usage.key_limit.unwrap_or(u64::MAX), usage.remaining, usage.refusals];
-    bytes.extend(counts.map(|number| to_jlong(number).to_be_bytes()).as_flattened());
-    bytes.extend(quota.map(f64::to_be_bytes).as_flattened());
-    bytes.extend([usage.has_own_key_limit, usage.has_own_quota].map(u8::from));
+    [
+        to_jlong(usage.active_keys),
+        usage.key_limit.map_or(jlong::MAX, to_jlong),
+        to_jlong(usage.remaining),
+        to_jlong(usage.refusals),
+        quota[0].to_bits() as jlong,
+        quota[1].to_bits() as jlong,
+        jlong::from(usage.has_own_key_limit) | jlong::from(usage.has_own_quota) << 1,
+    ]
 }
 
 fn write_tenant(bytes: &mut Vec<u8>, tenant: Option<Key<'_>>) {
@@ -47,6 +55,7 @@ fn to_array<'frame>(env: &mut Env<'frame>, bytes: &[u8]) -> Result<JByteArray<'f
     env.byte_array_from_slice(bytes).map_err(failed)
 }
 
+/// Returns what the tenant has remaining. Also writes its whole usage, unless `words` is null.
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_KeyLimiter_usage<'frame>(
     mut env: EnvUnowned<'frame>,
@@ -54,17 +63,25 @@ extern "system" fn Java_io_tollgate_KeyLimiter_usage<'frame>(
     handle: jlong,
     tenant_bytes: JByteArray<'frame>,
     tenant: jlong,
+    t0: jlong,
+    t1: jlong,
+    t2: jlong,
+    t3: jlong,
+    t4: jlong,
     now_ms: jlong,
-) -> JByteArray<'frame> {
-    let mut tenant_buffer = KeyBuffer::new();
-    let tenant = tenant_buffer.read(&env, &tenant_bytes, tenant);
-    call_with_env(&mut env, |env| {
+    words: JLongArray<'frame>,
+) -> jlong {
+    call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        let usage = limiter.usage_at(tenant?, call_time(now_ms, limiter.clock()));
-        let mut bytes = Vec::new();
-        write_usage(&mut bytes, usage);
-        to_array(env, &bytes)
+        let mut tenant_buffer = KeyBuffer::new();
+        let tenant = tenant_buffer.key(env, &tenant_bytes, tenant, Some([t0, t1, t2, t3, t4]))?;
+        let usage = limiter.usage_at(tenant, call_time(now_ms, limiter.clock()));
+        if !words.is_null() {
+            // SAFETY: the array has `TenantUsages.WORDS` elements.
+            unsafe { write_longs(env, &words, 0, &words_of(usage)) };
+        }
+        Ok(to_jlong(usage.remaining))
     })
 }
 
@@ -81,7 +98,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_listTenants<'frame>(
         let mut bytes = Vec::new();
         let write = |tenant: Option<Key<'_>>, usage| {
             write_tenant(&mut bytes, tenant);
-            write_usage(&mut bytes, usage);
+            bytes.extend(words_of(usage).map(jlong::to_be_bytes).as_flattened());
         };
         limiter.for_each_tenant_at(call_time(now_ms, limiter.clock()), write);
         to_array(env, &bytes)

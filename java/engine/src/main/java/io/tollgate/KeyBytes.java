@@ -1,15 +1,45 @@
 package io.tollgate;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 
 /** Turns a string into bytes, so that no two strings have the same. Not API. */
 final class KeyBytes {
     /** No UTF-8 has this byte. */
     private static final byte NOT_UTF8 = (byte) 0xff;
 
+    private static final VarHandle WORDS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+
     private KeyBytes() {}
+
+    /**
+     * Returns eight bytes of a key, little-endian. The bytes beyond its end mean nothing. Frequent
+     * calls pass a key's first five words as arguments, because native code pays for each array
+     * that it reads.
+     */
+    static long word(byte[] key, int index) {
+        if (key == null) {
+            return 0;
+        }
+        if (key.length < Long.BYTES) {
+            return index == 0 ? shortWord(key) : 0;
+        }
+        // Reads no further than the last eight bytes, and shifts out those of the word before.
+        int start = index * Long.BYTES;
+        int from = Math.min(start, key.length - Long.BYTES);
+        return (long) WORDS.get(key, from) >>> (start - from) * Byte.SIZE;
+    }
+
+    private static long shortWord(byte[] key) {
+        long word = 0;
+        for (int at = key.length - 1; at >= 0; at--) {
+            word = word << Byte.SIZE | Byte.toUnsignedLong(key[at]);
+        }
+        return word;
+    }
 
     /**
      * Returns UTF-8 where possible. Java would encode each unpaired surrogate as a question mark,
@@ -23,26 +53,6 @@ final class KeyBytes {
         bytes.put(NOT_UTF8);
         bytes.asCharBuffer().put(text);
         return bytes.array();
-    }
-
-    static byte[][] of(List<String> texts) {
-        return texts.stream().map(KeyBytes::of).toArray(byte[][]::new);
-    }
-
-    /** Puts keys one after the other, because native code pays for each array that it reads. */
-    static byte[] join(byte[][] keys) {
-        long length = 0;
-        for (byte[] key : keys) {
-            length += key.length;
-        }
-        if (length > Integer.MAX_VALUE) {
-            throw new IllegalArgumentException("the keys have " + length + " bytes: must be below 2 GiB in one call");
-        }
-        ByteBuffer joined = ByteBuffer.allocate((int) length);
-        for (byte[] key : keys) {
-            joined.put(key);
-        }
-        return joined.array();
     }
 
     static boolean hasUnpairedSurrogate(String text) {

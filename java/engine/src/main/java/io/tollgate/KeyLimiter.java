@@ -1,10 +1,14 @@
 package io.tollgate;
 
+import static io.tollgate.KeyBytes.word;
+
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 
@@ -32,6 +36,11 @@ import java.util.function.BiConsumer;
  * A call throws {@link TollgateNativeException} after an internal error.
  */
 public final class KeyLimiter extends NativeObject {
+    // The calls about one key. `mod operation` in src/jni/simple/limiter.rs has the same numbers.
+    private static final int INSERT = 0;
+    private static final int IS_ACTIVE = 1;
+    private static final int FORGET = 2;
+
     private final InstantSource clock;
 
     private KeyLimiter(long handle, InstantSource clock) {
@@ -93,7 +102,79 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private Result check(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
-        return Result.of(decide(tenantBytes, tenant, keyBytes, key));
+        return Result.of(one(INSERT, tenantBytes, tenant, keyBytes, key));
+    }
+
+    /**
+     * Does one {@link #check(String, String)} for each key of a tenant, and returns the results in
+     * the order of the keys. The keys share the work of a call. Calls of other threads may come in
+     * between.
+     *
+     * @throws NullPointerException if a key is null. Nothing is checked then
+     * @throws IllegalArgumentException if the keys have 2 GiB or more together
+     */
+    public Result[] checkMany(String tenant, List<String> keys) {
+        return checkMany(KeyBytes.of(tenant), keys);
+    }
+
+    /** See {@link #checkMany(String, List)}. */
+    public Result[] checkMany(String tenant, byte[][] keys) {
+        return checkMany(KeyBytes.of(tenant), keys);
+    }
+
+    /** See {@link #checkMany(String, List)}. */
+    public Result[] checkMany(String tenant, long[] keys) {
+        return checkMany(KeyBytes.of(tenant), keys);
+    }
+
+    /** See {@link #checkMany(String, List)}. */
+    public Result[] checkMany(byte[] tenant, List<String> keys) {
+        return checkMany(tenant, tenant.length, ManyKeys.of(keys));
+    }
+
+    /** See {@link #checkMany(String, List)}. */
+    public Result[] checkMany(byte[] tenant, byte[][] keys) {
+        return checkMany(tenant, tenant.length, ManyKeys.of(keys));
+    }
+
+    /** See {@link #checkMany(String, List)}. */
+    public Result[] checkMany(byte[] tenant, long[] keys) {
+        return checkMany(tenant, tenant.length, ManyKeys.of(keys));
+    }
+
+    /** See {@link #checkMany(String, List)}. */
+    public Result[] checkMany(long tenant, List<String> keys) {
+        return checkMany(null, tenant, ManyKeys.of(keys));
+    }
+
+    /** See {@link #checkMany(String, List)}. */
+    public Result[] checkMany(long tenant, byte[][] keys) {
+        return checkMany(null, tenant, ManyKeys.of(keys));
+    }
+
+    /** See {@link #checkMany(String, List)}. */
+    public Result[] checkMany(long tenant, long[] keys) {
+        return checkMany(null, tenant, ManyKeys.of(keys));
+    }
+
+    private Result[] checkMany(byte[] tenantBytes, long tenant, ManyKeys keys) {
+        long handle = openHandle();
+        try {
+            long[] packed = new long[keys.count()];
+            boolean hasRefused = checkMany(
+                    handle,
+                    tenantBytes,
+                    tenant,
+                    keys.bytes(),
+                    keys.byteCount(),
+                    keys.numbers(),
+                    keys.count(),
+                    ClockReading.of(clock),
+                    packed);
+            return hasRefused ? Result.ofAll(packed) : Result.allAllowed(packed.length);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
     }
 
     /**
@@ -146,13 +227,30 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private Insertion insert(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
-        return Insertion.of(decide(tenantBytes, tenant, keyBytes, key));
+        return Insertion.of(one(INSERT, tenantBytes, tenant, keyBytes, key));
     }
 
-    private long decide(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
+    private long one(int operation, byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
         long handle = openHandle();
         try {
-            return check(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock));
+            return one(
+                    handle,
+                    operation,
+                    tenantBytes,
+                    tenant,
+                    word(tenantBytes, 0),
+                    word(tenantBytes, 1),
+                    word(tenantBytes, 2),
+                    word(tenantBytes, 3),
+                    word(tenantBytes, 4),
+                    keyBytes,
+                    key,
+                    word(keyBytes, 0),
+                    word(keyBytes, 1),
+                    word(keyBytes, 2),
+                    word(keyBytes, 3),
+                    word(keyBytes, 4),
+                    ClockReading.of(clock));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -204,12 +302,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private boolean isActive(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
-        long handle = openHandle();
-        try {
-            return isActive(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return one(IS_ACTIVE, tenantBytes, tenant, keyBytes, key) != 0;
     }
 
     /**
@@ -263,12 +356,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private boolean forget(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
-        long handle = openHandle();
-        try {
-            return forget(handle, tenantBytes, tenant, keyBytes, key, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return one(FORGET, tenantBytes, tenant, keyBytes, key) != 0;
     }
 
     /**
@@ -291,12 +379,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private long remaining(byte[] tenantBytes, long tenant) {
-        long handle = openHandle();
-        try {
-            return remaining(handle, tenantBytes, tenant, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return usage(tenantBytes, tenant, null);
     }
 
     /**
@@ -319,9 +402,26 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private Usage usage(byte[] tenantBytes, long tenant) {
+        long[] words = new long[TenantUsages.WORDS];
+        usage(tenantBytes, tenant, words);
+        return TenantUsages.of(words);
+    }
+
+    /** Returns what the tenant has remaining, and fills {@code words} unless that is null. */
+    private long usage(byte[] tenantBytes, long tenant, long[] words) {
         long handle = openHandle();
         try {
-            return TenantUsages.one(usage(handle, tenantBytes, tenant, ClockReading.of(clock)));
+            return usage(
+                    handle,
+                    tenantBytes,
+                    tenant,
+                    word(tenantBytes, 0),
+                    word(tenantBytes, 1),
+                    word(tenantBytes, 2),
+                    word(tenantBytes, 3),
+                    word(tenantBytes, 4),
+                    ClockReading.of(clock),
+                    words);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -654,6 +754,27 @@ public final class KeyLimiter extends NativeObject {
             return new Result(reason, Duration.ofMillis(packed >>> REASON_BITS));
         }
 
+        /** Keys that are refused together have the same answer, and share its object. */
+        private static Result[] ofAll(long[] packed) {
+            Result[] all = new Result[packed.length];
+            long lastPacked = 0;
+            Result last = ALLOWED;
+            for (int i = 0; i < all.length; i++) {
+                if (packed[i] != 0 && packed[i] != lastPacked) {
+                    lastPacked = packed[i];
+                    last = of(lastPacked);
+                }
+                all[i] = packed[i] == 0 ? ALLOWED : last;
+            }
+            return all;
+        }
+
+        private static Result[] allAllowed(int count) {
+            Result[] all = new Result[count];
+            Arrays.fill(all, ALLOWED);
+            return all;
+        }
+
         /** Returns whether the key may pass. */
         public boolean isAllowed() {
             return reason == Reason.NONE;
@@ -833,7 +954,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     // Implemented in src/jni/simple. A tenant or a key is null and an integer, or an array and its
-    // length.
+    // length. t0 to t4 and k0 to k4 are their first words: see KeyBytes.word.
 
     private static native long make(
             int given,
@@ -852,18 +973,47 @@ public final class KeyLimiter extends NativeObject {
 
     private static native void close(long handle);
 
-    private static native long check(
-            long handle, byte[] tenantBytes, long tenant, byte[] keyBytes, long key, long nowMs);
+    private static native long one(
+            long handle,
+            int operation,
+            byte[] tenantBytes,
+            long tenant,
+            long t0,
+            long t1,
+            long t2,
+            long t3,
+            long t4,
+            byte[] keyBytes,
+            long key,
+            long k0,
+            long k1,
+            long k2,
+            long k3,
+            long k4,
+            long nowMs);
 
-    private static native boolean isActive(
-            long handle, byte[] tenantBytes, long tenant, byte[] keyBytes, long key, long nowMs);
+    private static native boolean checkMany(
+            long handle,
+            byte[] tenantBytes,
+            long tenant,
+            byte[] keyBytes,
+            int byteCount,
+            long[] numbers,
+            int count,
+            long nowMs,
+            long[] answers);
 
-    private static native boolean forget(
-            long handle, byte[] tenantBytes, long tenant, byte[] keyBytes, long key, long nowMs);
-
-    private static native long remaining(long handle, byte[] tenantBytes, long tenant, long nowMs);
-
-    private static native byte[] usage(long handle, byte[] tenantBytes, long tenant, long nowMs);
+    private static native long usage(
+            long handle,
+            byte[] tenantBytes,
+            long tenant,
+            long t0,
+            long t1,
+            long t2,
+            long t3,
+            long t4,
+            long nowMs,
+            long[] words);
 
     private static native byte[] listTenants(long handle, long nowMs);
 

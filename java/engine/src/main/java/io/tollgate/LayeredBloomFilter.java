@@ -1,11 +1,12 @@
 package io.tollgate;
 
+import static io.tollgate.KeyBytes.word;
+
 import java.io.IOException;
 import java.lang.ref.Reference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 
@@ -70,22 +71,12 @@ public final class LayeredBloomFilter extends NativeObject {
 
     /** Does the same as {@link #insert(String)} for bytes. */
     public boolean insert(byte[] key) {
-        long handle = openHandle();
-        try {
-            return insert(handle, key, key.length, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return one(Operation.INSERT, key, key.length);
     }
 
     /** Does the same as {@link #insert(String)} for an integer. */
     public boolean insert(long key) {
-        long handle = openHandle();
-        try {
-            return insert(handle, null, key, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return one(Operation.INSERT, null, key);
     }
 
     /**
@@ -98,19 +89,28 @@ public final class LayeredBloomFilter extends NativeObject {
 
     /** Does the same as {@link #contains(String)} for bytes. */
     public boolean contains(byte[] key) {
-        long handle = openHandle();
-        try {
-            return contains(handle, key, key.length, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return one(Operation.CONTAINS, key, key.length);
     }
 
     /** Does the same as {@link #contains(String)} for an integer. */
     public boolean contains(long key) {
+        return one(Operation.CONTAINS, null, key);
+    }
+
+    private boolean one(Operation operation, byte[] bytes, long number) {
         long handle = openHandle();
         try {
-            return contains(handle, null, key, ClockReading.of(clock));
+            return one(
+                    handle,
+                    operation == Operation.INSERT,
+                    bytes,
+                    number,
+                    word(bytes, 0),
+                    word(bytes, 1),
+                    word(bytes, 2),
+                    word(bytes, 3),
+                    word(bytes, 4),
+                    ClockReading.of(clock));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -124,49 +124,47 @@ public final class LayeredBloomFilter extends NativeObject {
      * @throws IllegalArgumentException if the keys have 2 GiB or more together
      */
     public boolean[] insertMany(List<String> keys) {
-        return many(Operation.INSERT, KeyBytes.of(keys));
+        return many(Operation.INSERT, ManyKeys.of(keys));
     }
 
     /** Does the same as {@link #insertMany(List)} for bytes. */
     public boolean[] insertMany(byte[][] keys) {
-        return many(Operation.INSERT, keys);
+        return many(Operation.INSERT, ManyKeys.of(keys));
     }
 
     /** Does the same as {@link #insertMany(List)} for integers. */
     public boolean[] insertMany(long[] keys) {
-        return many(Operation.INSERT, keys);
+        return many(Operation.INSERT, ManyKeys.of(keys));
     }
 
     /** Returns the answer of {@link #contains(String)} for each key, in their order. */
     public boolean[] containsMany(List<String> keys) {
-        return many(Operation.CONTAINS, KeyBytes.of(keys));
+        return many(Operation.CONTAINS, ManyKeys.of(keys));
     }
 
     /** Does the same as {@link #containsMany(List)} for bytes. */
     public boolean[] containsMany(byte[][] keys) {
-        return many(Operation.CONTAINS, keys);
+        return many(Operation.CONTAINS, ManyKeys.of(keys));
     }
 
     /** Does the same as {@link #containsMany(List)} for integers. */
     public boolean[] containsMany(long[] keys) {
-        return many(Operation.CONTAINS, keys);
+        return many(Operation.CONTAINS, ManyKeys.of(keys));
     }
 
-    private boolean[] many(Operation operation, long[] keys) {
-        return many(operation, null, keys);
-    }
-
-    private boolean[] many(Operation operation, byte[][] keys) {
-        long[] lengths = new long[keys.length];
-        Arrays.setAll(lengths, index -> keys[index].length);
-        return many(operation, KeyBytes.join(keys), lengths);
-    }
-
-    private boolean[] many(Operation operation, byte[] keyBytes, long[] numbers) {
+    private boolean[] many(Operation operation, ManyKeys keys) {
         long handle = openHandle();
         try {
-            boolean[] answers = new boolean[numbers.length];
-            many(handle, operation == Operation.INSERT, keyBytes, numbers, ClockReading.of(clock), answers);
+            boolean[] answers = new boolean[keys.count()];
+            many(
+                    handle,
+                    operation == Operation.INSERT,
+                    keys.bytes(),
+                    keys.byteCount(),
+                    keys.numbers(),
+                    keys.count(),
+                    ClockReading.of(clock),
+                    answers);
             return answers;
         } finally {
             Reference.reachabilityFence(this);
@@ -349,6 +347,7 @@ public final class LayeredBloomFilter extends NativeObject {
     }
 
     // Implemented in src/jni/simple. A key is null and an integer, or an array and its length.
+    // k0 to k4 are its first words: see KeyBytes.word.
 
     private static native long make(
             long expectedKeys,
@@ -375,12 +374,27 @@ public final class LayeredBloomFilter extends NativeObject {
 
     private static native void close(long handle);
 
-    private static native boolean insert(long handle, byte[] keyBytes, long key, long nowMs);
-
-    private static native boolean contains(long handle, byte[] keyBytes, long key, long nowMs);
+    private static native boolean one(
+            long handle,
+            boolean inserts,
+            byte[] keyBytes,
+            long key,
+            long k0,
+            long k1,
+            long k2,
+            long k3,
+            long k4,
+            long nowMs);
 
     private static native void many(
-            long handle, boolean inserts, byte[] keyBytes, long[] numbers, long nowMs, boolean[] answers);
+            long handle,
+            boolean inserts,
+            byte[] keyBytes,
+            int byteCount,
+            long[] numbers,
+            int count,
+            long nowMs,
+            boolean[] answers);
 
     private static native byte[] snapshot(long handle, long nowMs);
 

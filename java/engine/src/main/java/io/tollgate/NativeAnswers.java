@@ -1,7 +1,7 @@
 package io.tollgate;
 
+import java.util.Arrays;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /**
  * Turns the arrays and codes of {@link NativeEngine} into the types of the API. Not API.
@@ -35,9 +35,9 @@ final class NativeAnswers {
         long[] sources = new long[NativeEngine.MAX_SOURCES];
         double[] newPids = new double[NativeEngine.MAX_SOURCES];
         int count = NativeEngine.sources(handle, principal, principal.handle(), nowMs, sources, newPids);
-        return IntStream.range(0, count)
-                .mapToObj(i -> new SourceCount(sources[i], newPids[i]))
-                .toList();
+        SourceCount[] all = new SourceCount[count];
+        Arrays.setAll(all, i -> new SourceCount(sources[i], newPids[i]));
+        return List.of(all);
     }
 
     /** @param counts what a restore has filled in */

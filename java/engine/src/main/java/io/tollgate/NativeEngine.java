@@ -15,7 +15,7 @@ final class NativeEngine {
      * Raise it whenever a native signature or a packed format changes. It is compared with the
      * library's own version on loading.
      */
-    static final int ABI_VERSION = 8;
+    static final int ABI_VERSION = 9;
 
     /** Lengths of the arrays that {@link #stats} and {@link #totals} fill. */
     static final int STATS_COUNTS = 8;
@@ -110,21 +110,22 @@ final class NativeEngine {
 
     // The other calls may allocate, and throw TollgateNativeException on an internal error.
 
-    static native long intern(long handle, String principal, long nowMs);
+    static native long intern(
+            long handle, byte[] name, long length, long w0, long w1, long w2, long w3, long w4, long nowMs);
 
-    static native void setQuota(long handle, String principal, double perHour, double burst, long nowMs);
+    static native void setQuota(long handle, byte[] name, long length, double perHour, double burst, long nowMs);
 
-    static native void setUnlimited(long handle, String principal, long nowMs);
+    static native void setUnlimited(long handle, byte[] name, long length, long nowMs);
 
-    static native void clearQuota(long handle, String principal, long nowMs);
+    static native void clearQuota(long handle, byte[] name, long length, long nowMs);
 
     static native void setDefaultQuota(long handle, double perHour, double burst, long nowMs);
 
     static native void clearDefaultQuota(long handle, long nowMs);
 
-    static native void setKeyLimit(long handle, String principal, long keys, long nowMs);
+    static native void setKeyLimit(long handle, byte[] name, long length, long keys, long nowMs);
 
-    static native void clearKeyLimit(long handle, String principal, long nowMs);
+    static native void clearKeyLimit(long handle, byte[] name, long length, long nowMs);
 
     static native void setDefaultKeyLimit(long handle, long keys, long nowMs);
 
@@ -138,7 +139,7 @@ final class NativeEngine {
     static native int refusal(
             long handle, Principal principal, long id, boolean hasSource, long source, long key, long nowMs);
 
-    static native long keyOf(long handle, byte[] bytes);
+    static native long keyOf(long handle, byte[] bytes, long length, long w0, long w1, long w2, long w3, long w4);
 
     static native byte[] snapshot(long handle, long nowMs);
 

@@ -6,21 +6,36 @@ import java.util.function.BiConsumer;
 
 /** Reads what src/jni/simple/tenant_usage.rs writes. */
 final class TenantUsages {
+    /** The number of words in one tenant's usage. */
+    static final int WORDS = 7;
+
     private static final int HASH = 0;
     private static final int INTEGER = 1;
     private static final int TEXT = 2;
 
     private TenantUsages() {}
 
-    static KeyLimiter.Usage one(byte[] bytes) {
-        return usage(ByteBuffer.wrap(bytes));
+    static KeyLimiter.Usage of(long[] words) {
+        return new KeyLimiter.Usage(
+                words[0],
+                words[1],
+                words[2],
+                words[3],
+                Double.longBitsToDouble(words[4]),
+                Double.longBitsToDouble(words[5]),
+                (words[6] & 1) != 0,
+                (words[6] & 2) != 0);
     }
 
     static void forEach(byte[] bytes, BiConsumer<Object, KeyLimiter.Usage> visit) {
         ByteBuffer rest = ByteBuffer.wrap(bytes);
+        long[] words = new long[WORDS];
         while (rest.hasRemaining()) {
             Object tenant = tenant(rest);
-            visit.accept(tenant, usage(rest));
+            for (int i = 0; i < WORDS; i++) {
+                words[i] = rest.getLong();
+            }
+            visit.accept(tenant, of(words));
         }
     }
 
@@ -35,17 +50,5 @@ final class TenantUsages {
         byte[] name = new byte[Short.toUnsignedInt(rest.getShort())];
         rest.get(name);
         return kind == TEXT ? new String(name, StandardCharsets.UTF_8) : name;
-    }
-
-    private static KeyLimiter.Usage usage(ByteBuffer rest) {
-        return new KeyLimiter.Usage(
-                rest.getLong(),
-                rest.getLong(),
-                rest.getLong(),
-                rest.getLong(),
-                rest.getDouble(),
-                rest.getDouble(),
-                rest.get() != 0,
-                rest.get() != 0);
     }
 }

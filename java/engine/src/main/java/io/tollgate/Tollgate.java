@@ -1,7 +1,10 @@
 package io.tollgate;
 
+import static io.tollgate.KeyBytes.word;
+
 import java.io.IOException;
 import java.lang.ref.Reference;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -98,10 +101,20 @@ public final class Tollgate extends NativeObject {
      * @throws IllegalArgumentException if the name has an unpaired surrogate
      */
     public Principal intern(String principal, long nowMs) {
-        checkName(principal);
+        byte[] name = nameOf(principal);
         long handle = openHandle(nowMs);
         try {
-            return new Principal(principal, NativeEngine.intern(handle, principal, nowMs));
+            long id = NativeEngine.intern(
+                    handle,
+                    name,
+                    name.length,
+                    word(name, 0),
+                    word(name, 1),
+                    word(name, 2),
+                    word(name, 3),
+                    word(name, 4),
+                    nowMs);
+            return new Principal(principal, id);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -115,7 +128,15 @@ public final class Tollgate extends NativeObject {
         Objects.requireNonNull(bytes, "bytes");
         long handle = openHandle();
         try {
-            return NativeEngine.keyOf(handle, bytes);
+            return NativeEngine.keyOf(
+                    handle,
+                    bytes,
+                    bytes.length,
+                    word(bytes, 0),
+                    word(bytes, 1),
+                    word(bytes, 2),
+                    word(bytes, 3),
+                    word(bytes, 4));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -200,6 +221,11 @@ public final class Tollgate extends NativeObject {
      */
     public void trackMany(Principal principal, long[] keys, int offset, int count, long nowMs, long[] decisions) {
         ensureWithin(keys, decisions, offset, count);
+        if (count == 1) {
+            // To copy the two arrays takes longer than a single call.
+            decisions[offset] = track(principal, keys[offset], nowMs);
+            return;
+        }
         long handle = openHandle(nowMs);
         try {
             NativeEngine.trackMany(
@@ -225,6 +251,10 @@ public final class Tollgate extends NativeObject {
     public void trackManyFrom(
             Principal principal, long source, long[] keys, int offset, int count, long nowMs, long[] decisions) {
         ensureWithin(keys, decisions, offset, count);
+        if (count == 1) {
+            decisions[offset] = trackFrom(principal, source, keys[offset], nowMs);
+            return;
+        }
         long handle = openHandle(nowMs);
         try {
             NativeEngine.trackManyFrom(
@@ -357,10 +387,10 @@ public final class Tollgate extends NativeObject {
      * @throws IllegalArgumentException names the setting, its value and its range
      */
     public void setQuota(String principal, double perHour, double burst, long nowMs) {
-        checkName(principal);
+        byte[] name = nameOf(principal);
         long handle = openHandle(nowMs);
         try {
-            NativeEngine.setQuota(handle, principal, perHour, burst, nowMs);
+            NativeEngine.setQuota(handle, name, name.length, perHour, burst, nowMs);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -371,10 +401,10 @@ public final class Tollgate extends NativeObject {
      * and its key limit still holds. A later quota starts with the tokens that the last one left.
      */
     public void setUnlimited(String principal, long nowMs) {
-        checkName(principal);
+        byte[] name = nameOf(principal);
         long handle = openHandle(nowMs);
         try {
-            NativeEngine.setUnlimited(handle, principal, nowMs);
+            NativeEngine.setUnlimited(handle, name, name.length, nowMs);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -382,10 +412,10 @@ public final class Tollgate extends NativeObject {
 
     /** Removes a principal's own quota, so that the default one applies. */
     public void clearQuota(String principal, long nowMs) {
-        checkName(principal);
+        byte[] name = nameOf(principal);
         long handle = openHandle(nowMs);
         try {
-            NativeEngine.clearQuota(handle, principal, nowMs);
+            NativeEngine.clearQuota(handle, name, name.length, nowMs);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -426,10 +456,10 @@ public final class Tollgate extends NativeObject {
      * @throws IllegalStateException if there is no room for another principal's settings
      */
     public void setKeyLimit(String principal, long keys, long nowMs) {
-        checkName(principal);
+        byte[] name = nameOf(principal);
         long handle = openHandle(nowMs);
         try {
-            NativeEngine.setKeyLimit(handle, principal, keys, nowMs);
+            NativeEngine.setKeyLimit(handle, name, name.length, keys, nowMs);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -437,10 +467,10 @@ public final class Tollgate extends NativeObject {
 
     /** Removes a principal's own key limit, so that the default one applies. */
     public void clearKeyLimit(String principal, long nowMs) {
-        checkName(principal);
+        byte[] name = nameOf(principal);
         long handle = openHandle(nowMs);
         try {
-            NativeEngine.clearKeyLimit(handle, principal, nowMs);
+            NativeEngine.clearKeyLimit(handle, name, name.length, nowMs);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -630,10 +660,11 @@ public final class Tollgate extends NativeObject {
     }
 
     /** The library keeps names as UTF-8, in which two such names would be the same. */
-    private static void checkName(String principal) {
+    private static byte[] nameOf(String principal) {
         if (KeyBytes.hasUnpairedSurrogate(Objects.requireNonNull(principal, "principal"))) {
             throw new IllegalArgumentException("the name of a principal must not have an unpaired surrogate");
         }
+        return principal.getBytes(StandardCharsets.UTF_8);
     }
 
     /** A call that {@link #close} has overtaken looks like a fault, and must throw instead. */

@@ -1,6 +1,7 @@
 package io.tollgate;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -16,6 +17,7 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,6 +29,43 @@ class KeyLimiterTest {
 
     private KeyLimiter.Builder builder() {
         return KeyLimiter.builder().clock(() -> now);
+    }
+
+    @Test
+    void many_keys_get_the_results_of_single_checks() {
+        Random random = new Random(1);
+        for (int count : new int[] {0, 1, 64, 65, 512, 513, 3_000}) {
+            try (var single = builder().keyLimit(count / 3).quota(500, 1).build();
+                    var many = builder().keyLimit(count / 3).quota(500, 1).build()) {
+                for (int round = 0; round < 3; round++) {
+                    long[] numbers = random.longs(count, -count, count + 1).toArray();
+                    List<String> texts =
+                            Arrays.stream(numbers).mapToObj(n -> "é" + n).toList();
+                    byte[][] bytes = texts.stream().map(t -> t.getBytes(UTF_8)).toArray(byte[][]::new);
+                    assertArrayEquals(
+                            Arrays.stream(numbers)
+                                    .mapToObj(key -> single.check(7, key))
+                                    .toArray(),
+                            many.checkMany(7, numbers));
+                    assertArrayEquals(
+                            texts.stream().map(key -> single.check("7", key)).toArray(), many.checkMany("7", texts));
+                    assertArrayEquals(
+                            texts.stream().map(key -> single.check("7", key)).toArray(),
+                            many.checkMany(new byte[] {'7'}, bytes));
+                    assertEquals(single.usage("7"), many.usage("7"));
+                    now = now.plus(Duration.ofMinutes(25));
+                }
+            }
+        }
+    }
+
+    @Test
+    void a_null_among_many_keys_lets_none_be_checked() {
+        try (var limiter = builder().keyLimit(1).build()) {
+            assertThrows(NullPointerException.class, () -> limiter.checkMany("acme", Arrays.asList("cpu", null)));
+            assertEquals(0, limiter.tenants());
+            assertArrayEquals(new Result[] {ALLOWED, ALLOWED}, limiter.checkMany("acme", List.of("", "")));
+        }
     }
 
     @Test

@@ -553,19 +553,19 @@ class TollgateTest {
             assertFalse(NativeEngine.contains(0, alice, 1, 2, 3));
             NativeEngine.free(0);
             List<Runnable> others = List.of(
-                    () -> NativeEngine.intern(0, "x", 0),
-                    () -> NativeEngine.setQuota(0, "x", 1, 1, 0),
-                    () -> NativeEngine.setUnlimited(0, "x", 0),
-                    () -> NativeEngine.clearQuota(0, "x", 0),
+                    () -> NativeEngine.intern(0, new byte[0], 0, 0, 0, 0, 0, 0, 0),
+                    () -> NativeEngine.setQuota(0, new byte[1], 1, 1, 1, 0),
+                    () -> NativeEngine.setUnlimited(0, new byte[1], 1, 0),
+                    () -> NativeEngine.clearQuota(0, new byte[1], 1, 0),
                     () -> NativeEngine.setDefaultQuota(0, 1, 1, 0),
                     () -> NativeEngine.clearDefaultQuota(0, 0),
                     () -> NativeEngine.sweep(0, 0),
                     () -> NativeEngine.stats(0, alice, 1, 0, new long[8], new double[5]),
-                    () -> NativeEngine.totals(0, 0, new long[12], new double[5]),
+                    () -> NativeEngine.totals(0, 0, new long[13], new double[5]),
                     () -> NativeEngine.principals(0),
                     () -> NativeEngine.sources(0, alice, 1, 0, new long[64], new double[64]),
                     () -> NativeEngine.create(0),
-                    () -> NativeEngine.keyOf(0, new byte[1]),
+                    () -> NativeEngine.keyOf(0, new byte[1], 1, 0, 0, 0, 0, 0),
                     () -> NativeEngine.snapshot(0, 0),
                     () -> NativeEngine.keyLimit(0, alice, 1));
             for (Runnable call : others) {
