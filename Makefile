@@ -45,7 +45,7 @@ ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust tes
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-heap-ids test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 # Parts that no level names, for help-all.
-SINGLE_PARTS := test-c soak bench-java rates
+SINGLE_PARTS := test-c soak rates
 
 # The parts that `make check AREA=NAME` runs, in the same three lanes.
 AREAS := engine library agent heap clients release bench
@@ -211,6 +211,7 @@ lint:
 # These need libraries or tools that `make test` does not.
 lint-benches:
 	$(CARGO) clippy --locked --workspace --benches --features jni -- -D warnings
+	$(CXX) -std=c++23 -Wall -Wextra -Wpedantic -Wconversion -Werror -fsyntax-only -I include benches/limiter.cpp
 
 lint-scripts:
 	scripts/lint-scripts
@@ -417,27 +418,8 @@ header: ## include/tollgate.h, THIRD-PARTY.txt, and the texts of the statistics
 	scripts/generate
 	TOLLGATE_BLESS=1 $(CARGO_TEST) --test external -- header:: third_party::
 
-# One after the other even with -j: at the same time, they would slow each other down. A neighbour
-# can slow the machine for minutes, so each benchmark runs in each of several rounds.
-bench: ## docs/library-measurements.md: Tollgate and other libraries, in ROUNDS=7 rounds of five to ten minutes; QUICK=1 only tries them
-	rm -rf target/bench
-	set -e; for round in $$(seq $(or $(ROUNDS),$(if $(QUICK),1,7))); do \
-		$(CARGO) bench --locked -p tollgate-benches; \
-		$(MAKE) bench-java; \
-		mkdir target/bench/round-$$round; \
-		mv target/bench/*.json target/bench/round-$$round; \
-	done
-	$(CARGO) run --locked --release -q -p tollgate-reports -- benchmarks
-
-# JMH=... are arguments for JMH, such as KnownNewest.caffeine. JMH empties its output file when it
-# starts, so the last results are replaced only after it has finished.
-bench-java: engine-jni
-	@echo "Maven builds the jars and fetches Kafka. The first time, that takes a few minutes."
-	scripts/maven package -DskipTests -pl engine,bench
-	@mkdir -p target/bench
-	$(JAVA) -cp 'java/bench/target/classes:java/bench/target/lib/*' org.openjdk.jmh.Main -foe true -rf json \
-		-rff target/bench/jmh.part.json $(if $(QUICK),-wi 1 -w 100ms -i 2 -r 200ms -p perLayer=1000) $(JMH)
-	mv target/bench/jmh.part.json target/bench/jmh.json
+bench: engine-jni lib reports ## docs/library-measurements.md: Tollgate and other libraries, in ROUNDS=7 rounds of a minute; QUICK=1 only tries them
+	benches/run $(or $(ROUNDS),$(if $(QUICK),1,7))
 
 test-clients: lint-clients engine-jni reports ## docs/clients.md: each client library over the quota; CLIENTS=sarama,kafkajs tests only these, KAFKA=3.5.2 an older broker
 	tests/clients/build $(subst $(comma), ,$(CLIENTS))

@@ -11,7 +11,7 @@
 
   <artifactId>tollgate-bench</artifactId>
   <name>Tollgate compared with other libraries</name>
-  <description>JMH benchmarks of the engine's calls from Java, and of other libraries for the same purpose.</description>
+  <description>Benchmarks of the engine's calls from Java, and of other libraries for the same purpose.</description>
 
   <properties>
     <!-- Nothing depends on this module. -->
@@ -19,16 +19,9 @@
     <maven.deploy.skip>true</maven.deploy.skip>
 
     <maven.compiler.release>25</maven.compiler.release>
-    <jmh.version>1.37</jmh.version>
   </properties>
 
   <dependencies>
-    <!-- Licence: GPL 2 with the Classpath Exception. It is not shipped. -->
-    <dependency>
-      <groupId>org.openjdk.jmh</groupId>
-      <artifactId>jmh-core</artifactId>
-      <version>${jmh.version}</version>
-    </dependency>
     <dependency>
       <groupId>io.tollgate</groupId>
       <artifactId>tollgate-engine</artifactId>
@@ -74,26 +67,7 @@
 
   <build>
     <plugins>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-compile</id>
-            <configuration>
-              <annotationProcessorPaths>
-                <path>
-                  <groupId>org.openjdk.jmh</groupId>
-                  <artifactId>jmh-generator-annprocess</artifactId>
-                  <version>${jmh.version}</version>
-                </path>
-              </annotationProcessorPaths>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- `make bench-java` runs target/classes with these jars. One jar with everything would
-           have to merge JMH's lists. -->
+      <!-- benches/run runs target/classes with these jars. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>

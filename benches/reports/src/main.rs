@@ -5,7 +5,7 @@ mod demo;
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::{env, fs, io};
+use std::{fs, io};
 
 use clap::Parser;
 use serde::de::DeserializeOwned;
@@ -20,8 +20,11 @@ enum Command {
         /// Directory with report.json and samples.json; report.html and demo.svg are written there
         directory: PathBuf,
     },
-    /// Write the ratios and the chart of docs/library-measurements.md from the results in target/
-    Benchmarks,
+    /// Write the ratios of README.md and docs/library-measurements.md
+    Benchmarks {
+        /// File with the lines that the benchmarks have printed
+        results: PathBuf,
+    },
     /// Write a part of a page from Markdown on standard input, and align its tables
     Part {
         page: PathBuf,
@@ -33,7 +36,7 @@ enum Command {
 fn main() -> ExitCode {
     let done = match Command::parse() {
         Command::Demo { directory } => demo::write(&directory),
-        Command::Benchmarks => benchmarks::write(),
+        Command::Benchmarks { results } => benchmarks::write(&results),
         Command::Part { page, command } => io::read_to_string(io::stdin())
             .map_err(|e| format!("can't read standard input: {e}"))
             .and_then(|part| replace_part(&page, &command, &with_aligned_tables(&part))),
@@ -91,19 +94,6 @@ fn with_aligned_tables(text: &str) -> String {
         aligned += &table.markdown();
     }
     aligned
-}
-
-/// The directory that cargo builds into. This program is in `release` or `debug` below it.
-fn target_dir() -> PathBuf {
-    env::var_os("CARGO_TARGET_DIR").map_or_else(
-        || {
-            env::current_exe()
-                .ok()
-                .and_then(|exe| Some(exe.ancestors().nth(2)?.to_owned()))
-                .unwrap_or_default()
-        },
-        PathBuf::from,
-    )
 }
 
 #[cfg(test)]

@@ -1,6 +1,5 @@
 //! What `tollgate-reports` writes.
 
-use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
@@ -20,7 +19,6 @@ fn run(arguments: &[&str], directory: &Path) -> Output {
     Command::new(env!("CARGO_BIN_EXE_tollgate-reports"))
         .args(arguments)
         .current_dir(directory)
-        .env("CARGO_TARGET_DIR", directory)
         .output()
         .unwrap()
 }
@@ -34,154 +32,77 @@ fn a_page_without_markers_is_an_error_and_does_not_change() {
     assert_eq!(fs::read_to_string(directory.join("page.md")).unwrap(), "# A page\n");
 }
 
-/// The directory of the report, after rounds that each wrote this one file.
-fn report_after(test: &str, file: &str, rounds: &[Value]) -> PathBuf {
+const MARKED_PAGE: &str = "<!-- made by `make bench`: begin -->\n<!-- made by `make bench`: end -->\n";
+
+/// A new directory with empty pages.
+fn pages(test: &str) -> PathBuf {
     let directory = directory(test, &[]);
-    for (number, results) in (1..).zip(rounds) {
-        let round = directory.join(format!("bench/round-{number}"));
-        fs::create_dir_all(&round).unwrap();
-        fs::write(round.join(file), results.to_string()).unwrap();
+    fs::create_dir(directory.join("docs")).unwrap();
+    for page in ["README.md", "docs/library-measurements.md"] {
+        fs::write(directory.join(page), MARKED_PAGE).unwrap();
     }
-    let output = run(&["benchmarks"], &directory);
-    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     directory
 }
 
-/// The only row of that report.
-fn row_after(test: &str, file: &str, rounds: &[Value]) -> Value {
-    let report = fs::read(report_after(test, file, rounds).join("bench/report.json")).unwrap();
-    let [row] = serde_json::from_slice(&report).unwrap();
-    row
+/// Reports a process for each of `times`, in which each peer takes 100 ns.
+fn report(directory: &Path, times: &[f64]) -> String {
+    let rows = [
+        "Engine in Java: track a known producer ID\tcommons-collections",
+        "Filter: look up a key\tfastbloom in a ring",
+        "Filter: insert a new key, on two threads\tfastbloom in a ring",
+        "Limiter: check 1,000 active keys at once\ta map of maps",
+        "Limiter: refuse a key\tgovernor with DashMap",
+        "Limiter: refuse a key\ta map of maps",
+    ];
+    let lines: Vec<_> =
+        times.iter().flat_map(|time| rows.map(|row| format!("{row}\tns\t{time}\t100\n"))).collect();
+    fs::write(directory.join("results.tsv"), lines.concat()).unwrap();
+    let output = run(&["benchmarks", "results.tsv"], directory);
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
+fn words_of(page: &Path) -> String {
+    fs::read_to_string(page).unwrap().split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
 #[test]
-fn each_contestant_counts_with_its_best_round() {
-    let jmh = |method: &str, iterations: [f64; 2]| {
-        json!({
-            "benchmark": format!("io.tollgate.bench.KnownNewest.{method}"),
-            "params": { "perLayer": "1000" },
-            "primaryMetric": { "scoreUnit": "ns/op", "rawData": [iterations] },
-        })
-    };
-    let first = json!([jmh("tollgateTrack", [60.0, 70.0]), jmh("caffeine", [45.0, 40.0])]);
-    let second = json!([jmh("tollgateTrack", [35.0, 30.0]), jmh("caffeine", [60.0, 70.0])]);
-    let row = row_after("best", "jmh.json", &[first, second]);
-    assert_eq!(row["ratio"], 0.75);
-    assert_eq!(row["spread"], json!([0.5, 1.5]));
-    assert_eq!(row["met"], true);
+fn a_published_range_covers_each_process() {
+    let directory = pages("ranges");
+    report(&directory, &[74.0, 112.0, 71.0, 73.0, 72.0]);
+    let page = words_of(&directory.join("docs/library-measurements.md"));
+    assert!(
+        page.contains("| Limiter: refuse a key | a map of maps | 73.0 ns | 100 ns | 0.7 to 1.2 |"),
+        "{page}"
+    );
+    let readme = words_of(&directory.join("README.md"));
+    assert!(
+        readme.contains("| a million keys | fastbloom in a ring | 0.7 to 1.2 × the peer's |"),
+        "{readme}"
+    );
+    assert_eq!(readme.matches("Limiter: refuse a key").count(), 1);
 }
 
 #[test]
-fn a_slow_run_of_one_thread_does_not_hide_what_two_cost() {
-    let round = |alone: f64| {
-        json!({
-            "known_1000/alone": [alone],
-            "known_1000/shared": [30.0],
-            "known_1000/fastbloom_alone": [10.0],
-            "known_1000/fastbloom_shared": [10.0],
-        })
-    };
-    let row = row_after("slow", "contention.json", &[round(40.0), round(20.0)]);
-    assert_eq!(row["ratio"], 1.5);
-    assert_eq!(row["met"], false);
+fn a_later_run_is_compared_with_the_page_and_a_short_one_leaves_it_alone() {
+    let directory = pages("later");
+    assert!(report(&directory, &[72.0; 5]).contains("0 of 6 medians"));
+    let page = words_of(&directory.join("docs/library-measurements.md"));
+    assert!(report(&directory, &[74.0; 4]).contains("6 of 6 medians"));
+    assert!(report(&directory, &[110.0; 4]).contains("1.10 is not within 0.7 to 0.75"));
+    assert_eq!(words_of(&directory.join("docs/library-measurements.md")), page);
 }
 
 #[test]
-fn the_chart_shows_a_loss_as_large_as_a_win_and_counts_the_rounds() {
-    let round = json!({
-        "bits/expected/tollgate": [32.0],
-        "bits/expected/fastbloom": [64.0],
-        "tenants/large/alone/refused/tollgate": [200.0],
-        "tenants/large/alone/refused/dashmap": [100.0],
-        "tenants/large/alone/first/tollgate": [777.0],
-        "tenants/large/alone/first/dashmap": [100.0],
-    });
-    let directory = report_after("chart", "simple.json", &[round.clone(), round]);
-    let chart = fs::read_to_string(directory.join("bench/benchmarks.svg")).unwrap();
-    assert!(chart.contains("governor with DashMap"));
-    let bar = |colour: &str, attribute: &str| -> f64 {
-        let line = chart.lines().find(|line| line.contains(colour)).unwrap();
-        line.split_once(attribute).unwrap().1.split('"').nth(1).unwrap().parse().unwrap()
-    };
-    let [blue, orange] = ["#0072B2", "#D55E00"];
-    assert!(bar(blue, "width") > 0.0);
-    assert_eq!(bar(blue, "width"), bar(orange, "width"));
-    assert_eq!(bar(blue, "x") + bar(blue, "width"), bar(orange, "x"));
-    assert_eq!(bar(">0.5</text>", " x="), bar(blue, "x"), "the scale names the end of the bar");
-    assert_eq!(bar(">2</text>", " x="), bar(orange, "x") + bar(orange, "width"));
-    assert!(!directory.join("docs").exists(), "rows are missing");
-    let all_rows = fs::read_to_string(directory.join("bench/report.md")).unwrap();
-    for text in ["32.0 bits", "777 ns", "up to the 64th", "Measured in 2 rounds"] {
-        assert!(all_rows.contains(text) && !chart.contains(text), "only the report has {text}");
+fn a_stray_line_or_a_missing_row_is_an_error() {
+    let directory = pages("stray");
+    for (results, cause) in
+        [("WARNING: slow\n", "not a line of a benchmark"), ("a\tb\tns\t1\t2\n", "no benchmark has")]
+    {
+        fs::write(directory.join("results.tsv"), results).unwrap();
+        let message = String::from_utf8(run(&["benchmarks", "results.tsv"], &directory).stderr).unwrap();
+        assert!(message.contains(cause), "{message}");
     }
-
-    let report: Value =
-        serde_json::from_slice(&fs::read(directory.join("bench/report.json")).unwrap()).unwrap();
-    assert_eq!(report[0]["met"], false, "32 bits are too many, whatever the peer takes");
-}
-
-#[test]
-fn the_chart_shows_the_losses_of_ordinary_streams() {
-    let round = json!({
-        "million/recent/tollgate": [150.0],
-        "million/recent/fastbloom": [100.0],
-        "small/repeats_50/tollgate": [120.0],
-        "small/repeats_50/fastbloom": [100.0],
-        "strings/zipf/tollgate": [110.0],
-        "strings/zipf/fastbloom": [100.0],
-    });
-    let directory = report_after("streams", "simple.json", &[round]);
-    let chart = fs::read_to_string(directory.join("bench/benchmarks.svg")).unwrap();
-    for text in ["a recent key", "10,000 keys", "UUID"] {
-        assert!(chart.contains(text), "the chart lacks {text}");
-    }
-    assert_eq!(chart.matches("#D55E00").count(), 3, "each has the colour of a loss");
-}
-
-#[test]
-fn more_throughput_on_two_threads_is_a_win() {
-    let round = json!({ "filter_new/tollgate": [100.0], "filter_new/tollgate_two": [120.0] });
-    let row = row_after("throughput", "simple.json", &[round]);
-    assert_eq!(row["ratio"], 0.6);
-    assert_eq!(row["met"], false, "each thread is a fifth slower");
-}
-
-#[test]
-fn the_limiter_has_a_column_and_a_target_for_each_case() {
-    let round = json!({
-        "tenants/small/alone/tenant/tollgate": [400.0],
-        "tenants/small/alone/tenant/dashmap": [100.0],
-        "tenants/small/sleepers/tenant/tollgate": [3000.0],
-        "tenants/small/sleepers/tenant/dashmap": [200.0],
-        "tenants/large/alone/bytes/counted": [9000.0],
-        "tenants/large/alone/bytes/dashmap": [100.0],
-    });
-    let directory = report_after("tenants", "simple.json", &[round]);
-    let report = fs::read_to_string(directory.join("bench/report.md")).unwrap();
-    let report = report.split_whitespace().collect::<Vec<_>>().join(" ");
-    for text in [
-        "| add a tenant | 4.00 | 15.00 | | |",
-        "| a tenant's memory, counted | | | 9000 bytes | |",
-        "≤ 3.00 **missed**",
-        "2 targets met, 1 missed",
-    ] {
-        assert!(report.contains(text), "the report lacks {text}: {report}");
-    }
-}
-
-#[test]
-fn logins_in_java_are_compared_by_cpu_time() {
-    let jmh = |method: &str, iterations: [f64; 2]| {
-        json!({
-            "benchmark": format!("io.tollgate.bench.LimiterLogins.{method}"),
-            "primaryMetric": { "scoreUnit": "ns/op", "rawData": [[100.0, 100.0]] },
-            "secondaryMetrics": { "cpuNanos": { "rawData": [iterations] } },
-        })
-    };
-    let round = json!([jmh("tollgate", [250.0, 200.0]), jmh("caffeine", [100.0, 110.0])]);
-    let row = row_after("cpu", "jmh.json", &[round]);
-    assert_eq!(row["ratio"], 2.0);
-    assert_eq!(row["met"], false);
 }
 
 #[test]

@@ -12,17 +12,21 @@ import org.apache.commons.collections4.bloomfilter.SimpleBloomFilter;
 /**
  * The LayeredBloomFilter of commons-collections with a clock and a lock, at its fastest. A key of
  * the newest layer takes no lock, and meets no other layer. The filter's own {@code contains} is
- * much slower: see {@link CommonsKnown#contains}.
+ * much slower: see {@link KnownId}.
  */
 final class CommonsFilter {
+    static final int LAYERS = 4;
+    /** Over all layers together. */
+    static final double FALSE_POSITIVE_RATE = 0.001;
+
     static final int PER_LAYER = 250_000;
     static final long PERIOD_MS = 1_200_000;
     /** A key stays for all periods but one. Tollgate's filter gets the same layers from these. */
-    static final Duration WINDOW = Duration.ofMillis((Ids.LAYERS - 1) * PERIOD_MS);
+    static final Duration WINDOW = Duration.ofMillis((LAYERS - 1) * PERIOD_MS);
 
-    static final int PER_WINDOW = (Ids.LAYERS - 1) * PER_LAYER;
+    static final int PER_WINDOW = (LAYERS - 1) * PER_LAYER;
 
-    private final Shape shape = Shape.fromNP(PER_LAYER, Ids.FALSE_POSITIVE_RATE / Ids.LAYERS);
+    private final Shape shape = Shape.fromNP(PER_LAYER, FALSE_POSITIVE_RATE / LAYERS);
     private final LayeredBloomFilter<SimpleBloomFilter> filter;
     private final LongSupplier clockMs;
     private volatile SimpleBloomFilter newest;
@@ -33,7 +37,7 @@ final class CommonsFilter {
         LayerManager.Builder<SimpleBloomFilter> layers = LayerManager.builder();
         layers.setSupplier(() -> new SimpleBloomFilter(shape));
         // The cleanup runs before a layer is added.
-        layers.setCleanup(LayerManager.Cleanup.onMaxSize(Ids.LAYERS - 1));
+        layers.setCleanup(LayerManager.Cleanup.onMaxSize(LAYERS - 1));
         filter = new LayeredBloomFilter<>(shape, layers.get());
         newest = filter.get(0);
         nextLayerMs = clockMs.getAsLong() + PERIOD_MS;
@@ -41,20 +45,7 @@ final class CommonsFilter {
 
     /** Returns whether the key was new. */
     boolean insert(long key) {
-        return insert(key, clockMs.getAsLong());
-    }
-
-    /** Reads the clock and takes the lock once for all keys. */
-    synchronized boolean[] insertMany(long[] keys) {
         long nowMs = clockMs.getAsLong();
-        boolean[] areNew = new boolean[keys.length];
-        for (int i = 0; i < keys.length; i++) {
-            areNew[i] = insert(keys[i], nowMs);
-        }
-        return areNew;
-    }
-
-    private boolean insert(long key, long nowMs) {
         IndexExtractor indices = new EnhancedDoubleHasher(mix(key), mix(~key)).indices(shape);
         if (nowMs < nextLayerMs && newest.contains(indices)) {
             return false;

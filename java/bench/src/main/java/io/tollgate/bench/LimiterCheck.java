@@ -5,76 +5,64 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.LoadingCache;
 import io.github.bucket4j.Bucket;
 import io.tollgate.KeyLimiter;
+import io.tollgate.bench.Turns.Cursor;
+import io.tollgate.bench.Turns.Side;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import java.util.function.LongPredicate;
+import java.util.SplittableRandom;
 import java.util.stream.IntStream;
-import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.Threads;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Checks keys of 1,000 tenants in random order. Each tenant has spent its quota on 100 keys, and
  * keeps trying ten more, which are refused. A tenant is a string, and a key an integer.
- * Caffeine is faster with a longer warm-up and a larger heap than {@link Brief} has.
  */
-@Warmup(iterations = 2, time = 900, timeUnit = TimeUnit.MILLISECONDS)
-@Measurement(iterations = 30, time = 20, timeUnit = TimeUnit.MILLISECONDS)
-public class LimiterCheck extends Measured {
+final class LimiterCheck {
     private static final int TENANTS = 1_000;
     private static final int QUOTA = 100;
+    private static final int ACTIVE_KEYS = TENANTS * QUOTA;
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final long[] KEYS = Ids.shuffled(0, TENANTS * (QUOTA + 10));
     private static final String[] NAMES =
             IntStream.range(0, TENANTS).mapToObj(i -> "tenant-" + i).toArray(String[]::new);
 
-    @Benchmark
-    public boolean tollgate(Ours state, SpreadCursor at) {
-        return state.check(at.next(KEYS));
-    }
+    private LimiterCheck() {}
 
-    @Benchmark
-    public boolean bucket4j(Peer state, SpreadCursor at) {
-        return state.check(at.next(KEYS));
-    }
-
-    @Benchmark
-    @Threads(2)
-    public boolean tollgateTwoThreads(Ours state, SpreadCursor at) {
-        return state.check(at.next(KEYS));
-    }
-
-    @Benchmark
-    @Threads(2)
-    public boolean bucket4jTwoThreads(Peer state, SpreadCursor at) {
-        return state.check(at.next(KEYS));
-    }
-
-    @State(Scope.Benchmark)
-    public static class Ours {
-        private final KeyLimiter limiter =
-                KeyLimiter.builder().quota(QUOTA, 1).window(HOUR).build();
-
-        @Setup
-        public void make() {
-            fill("Tollgate", this::check);
+    static void measure() {
+        KeyLimiter limiter = KeyLimiter.builder().quota(QUOTA, 1).window(HOUR).build();
+        Peer peer = new Peer();
+        for (int key = 0; key < ACTIVE_KEYS; key++) {
+            limiter.check(tenantOf(key), key);
+            peer.check(tenantOf(key), key);
         }
+        long[] keys = Turns.shuffled(0, ACTIVE_KEYS + TENANTS * 10, new SplittableRandom(1));
+        Cursor ourKeys = new Cursor(keys);
+        Side ours = calls -> {
+            int wrong = 0;
+            for (int i = 0; i < calls; i++) {
+                long key = ourKeys.next();
+                wrong += limiter.check(tenantOf(key), key).isAllowed() == key < ACTIVE_KEYS ? 0 : 1;
+            }
+            return wrong;
+        };
+        Cursor peersKeys = new Cursor(keys);
+        Side peers = calls -> {
+            int wrong = 0;
+            for (int i = 0; i < calls; i++) {
+                long key = peersKeys.next();
+                wrong += peer.check(tenantOf(key), key) == key < ACTIVE_KEYS ? 0 : 1;
+            }
+            return wrong;
+        };
+        Turns.race("Limiter in Java: check a key", "Bucket4j with Caffeine", 1, ours, peers);
+    }
 
-        boolean check(long key) {
-            return limiter.check(tenantOf(key), key).isAllowed();
-        }
+    private static String tenantOf(long key) {
+        return NAMES[(int) key % TENANTS];
     }
 
     /**
      * One cache has the keys of all tenants, so a known key takes one look-up and meets no bucket.
      * The memory is not bounded, and two threads may both be charged for one key.
      */
-    @State(Scope.Benchmark)
-    public static class Peer {
+    private static final class Peer {
         private record Owned(String tenant, long key) {
             // A record's own hash would collide for similar names with small keys.
             @Override
@@ -85,23 +73,17 @@ public class LimiterCheck extends Measured {
 
         private final Cache<Owned, Boolean> active = Caffeine.newBuilder()
                 .expireAfterAccess(HOUR)
-                .initialCapacity(KEYS.length)
+                .initialCapacity(ACTIVE_KEYS)
                 .build();
         private final LoadingCache<String, Bucket> buckets =
-                Caffeine.newBuilder().expireAfterAccess(HOUR).build(tenant -> newBucket());
+                Caffeine.newBuilder().expireAfterAccess(HOUR).build(_ -> newBucket());
 
-        @Setup
-        public void make() {
-            fill("Bucket4j with Caffeine", this::check);
-            active.cleanUp();
-        }
-
-        boolean check(long key) {
-            Owned owned = new Owned(tenantOf(key), key);
+        boolean check(String tenant, long key) {
+            Owned owned = new Owned(tenant, key);
             if (active.getIfPresent(owned) != null) {
                 return true;
             }
-            if (!buckets.get(owned.tenant()).tryConsume(1)) {
+            if (!buckets.get(tenant).tryConsume(1)) {
                 return false;
             }
             active.put(owned, Boolean.TRUE);
@@ -112,18 +94,6 @@ public class LimiterCheck extends Measured {
             return Bucket.builder()
                     .addLimit(limit -> limit.capacity(QUOTA).refillGreedy(QUOTA, HOUR))
                     .build();
-        }
-    }
-
-    private static String tenantOf(long key) {
-        return NAMES[(int) key % TENANTS];
-    }
-
-    private static void fill(String name, LongPredicate check) {
-        for (long key = 0; key < KEYS.length; key++) {
-            if (check.test(key) != (key < TENANTS * QUOTA)) {
-                throw new IllegalStateException(name + " gives the wrong answer for " + key);
-            }
         }
     }
 }

@@ -1,18 +1,13 @@
 package io.tollgate.bench;
 
+import io.tollgate.WindowedRate;
 import java.util.ArrayList;
 import java.util.concurrent.TimeUnit;
-
 import org.apache.kafka.common.metrics.MetricConfig;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.metrics.Sensor;
 import org.apache.kafka.common.metrics.stats.Rate;
 import org.apache.kafka.common.utils.Time;
-import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 
 /**
  * Records an event in a rate with the defaults of Kafka's ClientQuotaManager: one Rate in the
@@ -20,46 +15,45 @@ import org.openjdk.jmh.annotations.TearDown;
  * measured. The clock advances a millisecond every 1,024 calls, so a new sample starts about every
  * million calls.
  */
-@State(Scope.Thread)
-public class RateRecord extends Measured {
+final class RateRecord {
     private static final int SAMPLES = 11;
+    private static final int CALLS_PER_MS = 1_024;
 
-    private Metrics metrics;
-    private Sensor sensor;
-    private long calls;
+    private long ourCalls;
+    private long peersCalls;
 
-    @Setup
-    public void make() {
+    static void measure() {
+        new RateRecord().race();
+    }
+
+    private void race() {
         MetricConfig config = new MetricConfig().samples(SAMPLES).timeWindow(1, TimeUnit.SECONDS);
-        metrics = new Metrics(config, new ArrayList<>(), Time.SYSTEM);
-        sensor = metrics.sensor("produce");
-        Rate rate = new Rate();
-        sensor.add(metrics.metricName("rate", "bench"), rate);
-        calls = 0;
-        for (int i = 0; i < 1_000; i++) {
-            kafkaSensor();
+        try (WindowedRate rate = WindowedRate.create(WindowedRate.Policy.GRID, SAMPLES, 1_000);
+                Metrics metrics = new Metrics(config, new ArrayList<>(), Time.SYSTEM)) {
+            Sensor sensor = metrics.sensor("produce");
+            Rate kafkasRate = new Rate();
+            sensor.add(metrics.metricName("rate", "bench"), kafkasRate);
+            Turns.Side ours = calls -> {
+                for (int i = 0; i < calls; i++) {
+                    rate.record(1, ourCalls++ / CALLS_PER_MS);
+                }
+                return 0;
+            };
+            Turns.Side peers = calls -> {
+                for (int i = 0; i < calls; i++) {
+                    sensor.record(1.0, peersCalls++ / CALLS_PER_MS, false);
+                }
+                return 0;
+            };
+            Turns.race("Rate in Java: record an event", "Kafka's Sensor with a Rate", 1, ours, peers);
+            check(rate.perSecond(ourCalls / CALLS_PER_MS));
+            check(kafkasRate.measure(config, peersCalls / CALLS_PER_MS));
         }
-        // Kafka counts all samples but the last as complete, which gives 1,000 events in ten
-        // seconds.
-        double perSecond = rate.measure(config, now());
-        if (Math.abs(perSecond - 100) > 0.001) {
-            throw new IllegalStateException("Kafka's rate is " + perSecond);
+    }
+
+    private static void check(double perSecond) {
+        if (!(Math.abs(perSecond / (CALLS_PER_MS * 1_000) - 1) < 0.01)) {
+            throw new IllegalStateException("the rate is " + perSecond);
         }
-    }
-
-    @Benchmark
-    public Sensor kafkaSensor() {
-        sensor.record(1.0, now(), false);
-        calls++;
-        return sensor;
-    }
-
-    private long now() {
-        return calls >>> 10;
-    }
-
-    @TearDown
-    public void close() {
-        metrics.close();
     }
 }

@@ -1,7 +1,39 @@
-//! Draws streams in which keys repeat. A key is a number here.
+//! Draws streams of keys. A key is a number here.
 
-use crate::common::Random;
 use std::ops::Range;
+
+/// xorshift64, with a fixed seed.
+pub struct Random(u64);
+
+impl Random {
+    pub fn new() -> Self {
+        Self(0x9e37_79b9_7f4a_7c15)
+    }
+
+    pub fn below(&mut self, limit: u64) -> u64 {
+        self.0 ^= self.0 << 13;
+        self.0 ^= self.0 >> 7;
+        self.0 ^= self.0 << 17;
+        self.0 % limit
+    }
+
+    fn within(&mut self, range: &Range<u64>) -> u64 {
+        range.start + self.below(range.end - range.start)
+    }
+
+    pub fn draw(&mut self, range: &Range<u64>, count: usize) -> Vec<u64> {
+        (0..count).map(|_| self.within(range)).collect()
+    }
+
+    /// Returns the items in random order, so that what does not fit into a cache misses it.
+    pub fn shuffled<T>(&mut self, items: impl Iterator<Item = T>) -> Vec<T> {
+        let mut items: Vec<T> = items.collect();
+        for last in (1..items.len()).rev() {
+            items.swap(last, self.below(last as u64 + 1) as usize);
+        }
+        items
+    }
+}
 
 /// A random mix of new keys and repeats. Keys are numbered in the order in which they first come.
 pub struct Mix {
@@ -12,7 +44,7 @@ pub struct Mix {
 
 impl Mix {
     pub fn new() -> Self {
-        Self { recent: 0..0, random: Random(1) }
+        Self { recent: 0..0, random: Random::new() }
     }
 
     pub fn recent(&self) -> Range<u64> {
@@ -52,10 +84,10 @@ pub struct Zipf {
 
 impl Zipf {
     /// The share of calls whose key a filter still holds, if a period has a third of the ranks.
-    pub const REPEAT_PERCENT: u64 = 95;
+    pub const REPEAT_PERCENT: usize = 95;
 
     pub fn new(ranks: u64) -> Self {
-        Self { ranks, random: Random(1) }
+        Self { ranks, random: Random::new() }
     }
 
     /// Draws until `distinct_keys` different keys have come.

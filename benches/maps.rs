@@ -4,7 +4,7 @@
 //! tenants stay, and its memory has no bound.
 
 use crate::clock::{WINDOW, since};
-use dashmap::DashMap;
+use dashmap::{DashMap, mapref::one::RefMut};
 use foldhash::fast::RandomState as FastHash;
 use std::collections::HashMap;
 use std::time::Instant;
@@ -43,9 +43,25 @@ impl MapOfMaps {
     #[inline]
     pub fn check(&self, name: &str, key: u64) -> Result<(), u64> {
         let now_ms = since(self.start).as_millis() as u64;
+        self.decide(&mut self.lock(name), key, now_ms)
+    }
+
+    /// Reads the clock and takes the lock once for all keys. So the call holds up each tenant that
+    /// shares the lock.
+    pub fn check_many(&self, name: &str, keys: impl Iterator<Item = u64>) -> Vec<Result<(), u64>> {
+        let now_ms = since(self.start).as_millis() as u64;
+        let mut tenant = self.lock(name);
+        keys.map(|key| self.decide(&mut tenant, key, now_ms)).collect()
+    }
+
+    #[inline]
+    fn lock(&self, name: &str) -> RefMut<'_, String, Tenant> {
+        self.tenants.get_mut(name).unwrap_or_else(|| self.tenants.entry(name.to_owned()).or_default())
+    }
+
+    #[inline]
+    fn decide(&self, tenant: &mut Tenant, key: u64, now_ms: u64) -> Result<(), u64> {
         let renewed_ms = now_ms + WINDOW_MS;
-        let add_tenant = || self.tenants.entry(name.to_owned()).or_default();
-        let mut tenant = self.tenants.get_mut(name).unwrap_or_else(add_tenant);
         if let Some(expiry_ms) = tenant.keys.get_mut(&key).filter(|expiry_ms| now_ms < **expiry_ms) {
             *expiry_ms = renewed_ms;
             return Ok(());
@@ -65,12 +81,5 @@ impl MapOfMaps {
         tenant.full_ms = full_ms;
         tenant.keys.insert(key, renewed_ms);
         Ok(())
-    }
-
-    #[inline]
-    pub fn forget(&self, name: &str, key: u64) -> bool {
-        let now_ms = since(self.start).as_millis() as u64;
-        let removed = self.tenants.get_mut(name).and_then(|mut tenant| tenant.keys.remove(&key));
-        removed.is_some_and(|expiry_ms| now_ms < expiry_ms)
     }
 }

@@ -1,5 +1,5 @@
-//! The peers of the limiter: governor for the quotas, and a map for the active keys. Both store a
-//! hash of tenant and key, so a look-up allocates nothing. Both may charge two threads for one key.
+//! A peer of the limiter: governor for the quotas, and a map for the active keys. The map stores a
+//! hash of tenant and key, so a look-up allocates nothing. It may charge two threads for one key.
 
 use crate::clock::{WINDOW, since};
 use dashmap::DashMap;
@@ -8,38 +8,6 @@ use governor::{RateLimiter, clock::DefaultClock, state::keyed::DashMapStateStore
 use std::hash::BuildHasher;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Instant;
-
-pub struct WithMoka {
-    hash: FastHash,
-    active: moka::sync::Cache<u64, (), FastHash>,
-    quotas: RateLimiter<u64, DashMapStateStore<u64, FastHash>, DefaultClock>,
-}
-
-impl WithMoka {
-    pub fn new(per_hour: u32, capacity: usize) -> Self {
-        let hash = FastHash::default();
-        let cache = moka::sync::Cache::builder().time_to_idle(WINDOW);
-        let quota = governor::Quota::per_hour(per_hour.try_into().unwrap());
-        Self {
-            active: cache.initial_capacity(capacity).build_with_hasher(hash.clone()),
-            quotas: RateLimiter::dashmap_with_hasher(quota, hash.clone()),
-            hash,
-        }
-    }
-
-    #[inline]
-    pub fn check(&self, tenant: &str, key: u64) -> bool {
-        let both = self.hash.hash_one((tenant, key));
-        if self.active.get(&both).is_some() {
-            return true;
-        }
-        let passes = self.quotas.check_key(&self.hash.hash_one(tenant)).is_ok();
-        if passes {
-            self.active.insert(both, ());
-        }
-        passes
-    }
-}
 
 /// It never removes an expired key, so its memory has no bound.
 pub struct WithDashMap {
@@ -76,12 +44,5 @@ impl WithDashMap {
             self.active.insert(both, AtomicU64::new(renewed));
         }
         passes
-    }
-
-    #[inline]
-    pub fn forget(&self, tenant: &str, key: u64) -> bool {
-        let now = since(self.start).as_secs();
-        let removed = self.active.remove(&self.hash.hash_one((tenant, key)));
-        removed.is_some_and(|(_, expiry)| now < expiry.into_inner())
     }
 }

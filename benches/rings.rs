@@ -4,16 +4,38 @@
 //! newest layer, so many keys can share one reading. Unlike Tollgate, a ring cannot grow.
 
 use crate::clock::{PERIOD_SECONDS, since};
-use crate::common::RATE;
 use fastbloom::{AtomicBloomFilter, BloomFilter};
-use probabilistic_rs::ebloom::{
-    config::ExpiringFilterConfig, filter::ExpiringBloomFilter, traits::ExpiringBloomFilterOps,
-};
-use std::future::Future;
-use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::task::{Context, Poll, Waker};
-use std::time::{Duration, Instant};
+use std::time::Instant;
+use tollgate::AsKey;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+/// The false-positive rate of each filter.
+pub const RATE: f64 = 0.001;
+
+/// The hash of the peers, whose default is slower.
+#[inline]
+pub fn xxh3(key: u64) -> u64 {
+    xxh3_64_with_seed(&key.to_le_bytes(), 42)
+}
+
+pub trait Key: AsKey {
+    fn hash_for_peer(&self) -> u64;
+}
+
+impl Key for u64 {
+    #[inline]
+    fn hash_for_peer(&self) -> u64 {
+        xxh3(*self)
+    }
+}
+
+impl Key for String {
+    #[inline]
+    fn hash_for_peer(&self) -> u64 {
+        xxh3_64_with_seed(self.as_bytes(), 42)
+    }
+}
 
 /// Takes no lock. It may call a key new in two threads, and may lose one while a layer is cleared.
 pub struct FastbloomRing {
@@ -88,7 +110,7 @@ impl SbbfRing {
     }
 
     #[inline]
-    pub fn rotate(&mut self) -> usize {
+    fn rotate(&mut self) -> usize {
         let period = (since(self.start).as_secs() / PERIOD_SECONDS) as usize;
         while self.period < period {
             self.period += 1;
@@ -97,52 +119,10 @@ impl SbbfRing {
         period % 4
     }
 
-    /// Asks all layers without a branch, so that their cache misses overlap.
     #[inline]
-    pub fn contains(&self, hash: u64) -> bool {
-        self.layers.iter().fold(false, |found, layer| found | layer.contains_hash(hash))
-    }
-
-    #[inline]
-    pub fn insert(&mut self, newest: usize, hash: u64) -> bool {
+    pub fn insert(&mut self, hash: u64) -> bool {
+        let newest = self.rotate();
         let was_in_newest = self.layers[newest].insert_hash(hash);
         !was_in_newest && !(1..4).any(|step| self.layers[(newest + step) % 4].contains_hash(hash))
-    }
-}
-
-/// The expiring filter of probabilistic-rs. It has a lock, and its caller rotates it.
-pub struct ProbabilisticRing {
-    filter: ExpiringBloomFilter,
-    start: Instant,
-    period: u64,
-}
-
-impl ProbabilisticRing {
-    pub fn new(per_layer: u64) -> Self {
-        let config = ExpiringFilterConfig {
-            capacity_per_level: per_layer as usize,
-            target_fpr: RATE / 4.0,
-            level_duration: Duration::from_secs(PERIOD_SECONDS),
-            num_levels: 4,
-            persistence: None,
-        };
-        Self { filter: ExpiringBloomFilter::new(config).unwrap(), start: Instant::now(), period: 0 }
-    }
-
-    /// A service does this from a timer, so it is no part of a call.
-    pub fn rotate(&mut self) {
-        while self.period < since(self.start).as_secs() / PERIOD_SECONDS {
-            self.period += 1;
-            let rotation = pin!(self.filter.rotate_levels()).poll(&mut Context::from_waker(Waker::noop()));
-            assert!(matches!(rotation, Poll::Ready(Ok(()))));
-        }
-    }
-
-    /// Its `insert` does not say whether the key was new.
-    #[inline]
-    pub fn insert(&self, key: &[u8]) -> bool {
-        let is_new = !self.filter.contains(key).unwrap();
-        self.filter.insert(key).unwrap();
-        is_new
     }
 }
