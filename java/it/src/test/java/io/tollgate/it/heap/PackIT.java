@@ -219,8 +219,7 @@ class PackIT {
 
     private static Optional<Path> latestPackedFile(int partition) throws IOException {
         try (Stream<Path> files = Files.list(broker.data().resolve(FLOODED + "-" + partition))) {
-            return files.filter(file -> file.toString().endsWith(".tollgate"))
-                    .max(Comparator.naturalOrder());
+            return files.filter(file -> file.toString().endsWith(".tollgate")).max(Comparator.naturalOrder());
         }
     }
 }
