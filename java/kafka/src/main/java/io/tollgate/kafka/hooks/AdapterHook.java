@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.function.Function;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
-/** For a feature that needs no advice, but only the calls that one adapter makes into Kafka. */
+/**
+ * A hook that adds no advice, and only names one adapter. The hook fits if Kafka has every class
+ * and member that the adapter uses.
+ */
 final class AdapterHook implements Hook {
     private final Function<Generation, Class<?>> adapter;
 

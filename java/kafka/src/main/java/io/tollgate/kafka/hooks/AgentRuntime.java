@@ -6,14 +6,21 @@ import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.Map;
 
-/** Owns what the agent knows about brokers, logs and producers. The callbacks keep nothing. */
+/**
+ * All that the agent knows about the brokers, logs and producers of one JVM. The callbacks are
+ * static and have no state, so they get this object from {@link InstalledAgent}.
+ */
 final class AgentRuntime {
     final FeatureState features;
     final OldProducers oldProducers;
     final HeapBudget budget;
     final BrokerGuards guards;
     final NodeQuotas quotas = new NodeQuotas();
-    /** Kafka's reader of snapshots is static, and tools call it, too. This names its log. */
+    /**
+     * The current thread's search for a usable snapshot, or null outside the load of a tracked log.
+     * Kafka's {@code readSnapshot} is static, and tools call it, too. So the search tells
+     * {@link SnapshotCallbacks#read} which log is loading, if any.
+     */
     final ThreadLocal<SnapshotLoads.Search> search = new ThreadLocal<>();
 
     AgentRuntime(Jvm jvm, FeatureState features) {
@@ -24,8 +31,9 @@ final class AgentRuntime {
     }
 
     /**
-     * It also holds on a broker that the agent does not guard. The mode of its metadata does not
-     * matter.
+     * Returns whether this Kafka version supports all hooks that packing needs. The answer is also
+     * valid for a broker that the agent does not guard. This method always asks for a KRaft broker,
+     * because packing does not need {@link LogManagerHook}, which is only for ZooKeeper.
      */
     private boolean canPack() {
         return features.fits(

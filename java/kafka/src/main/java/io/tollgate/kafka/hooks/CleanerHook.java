@@ -5,7 +5,10 @@ import java.util.List;
 import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
-/** Gives the log cleaner the buffer that the budget has held for it. The budget works without. */
+/**
+ * Gives the log cleaner the deduplication buffer that the heap budget has allocated early. The heap
+ * budget also works without this hook.
+ */
 final class CleanerHook implements Hook {
     @Override
     public List<String> owners() {
@@ -17,7 +20,8 @@ final class CleanerHook implements Hook {
         map.field("bytes", "java.nio.ByteBuffer");
         map.field("slots", "int");
         map.field("bytesPerEntry", "int");
-        // A further field might depend on the size, too.
+        // The advice corrects only bytes and slots. An unknown field might also depend on the
+        // buffer's size.
         map.noFieldsBut(
                 "bytesPerEntry",
                 "bytes",
@@ -33,6 +37,10 @@ final class CleanerHook implements Hook {
         return List.of(FaultHandler.around(BufferAdvice.class).on(map.constructor("(ILjava/lang/String;)V")));
     }
 
+    /**
+     * Makes Kafka's constructor allocate an empty buffer, and then replaces that buffer with the
+     * agent's. The advice changes nothing if the agent has no buffer of the requested size.
+     */
     private static final class BufferAdvice {
         @Advice.OnMethodEnter(suppress = Throwable.class)
         static ByteBuffer enter(@Advice.Argument(value = 0, readOnly = false) int size) {

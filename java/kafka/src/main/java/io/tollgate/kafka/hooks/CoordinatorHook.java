@@ -20,8 +20,8 @@ import net.bytebuddy.jar.asm.Type;
 import net.bytebuddy.matcher.ElementMatcher;
 
 /**
- * Gives a transaction coordinator maps that can pack its IDs, and serves the two walks that must see
- * packed ones: expiry and ListTransactions.
+ * Gives a transaction coordinator maps that can pack transactional IDs. This hook also extends the
+ * two iterations that must include packed IDs: expiry and ListTransactions.
  */
 final class CoordinatorHook implements Hook {
     private static final String POOL = "kafka.utils.Pool";
@@ -29,7 +29,10 @@ final class CoordinatorHook implements Hook {
     private static final String LOAD = "loadTransactionMetadata";
     private static final String EXPIRE = "removeExpiredTransactionalIds";
 
-    /** The methods that may use a served map. Any other might walk it, and miss the packed IDs. */
+    /**
+     * The methods of {@code TransactionStateManager} that may access the transactional IDs of a
+     * loaded partition. Any other method might iterate over the map, and miss the packed IDs.
+     */
     private static final Set<String> KNOWN_USERS = Set.of(
             "timedOutTransactions",
             EXPIRE,
@@ -44,7 +47,8 @@ final class CoordinatorHook implements Hook {
 
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile manager) throws Unsupported {
-        // The call in the load is no advice, so nothing would suppress a missing class.
+        // Check that Kafka's class loader finds IdCallbacks. The call that NewMap inserts is not
+        // advice, so nothing would suppress a NoClassDefFoundError.
         manager.other(IdCallbacks.class.getName());
         for (String field : List.of(
                 "transactionMetadataCache",
@@ -117,7 +121,8 @@ final class CoordinatorHook implements Hook {
         public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
             super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
             if (isNewMap(owner, name)) {
-                // The constructor has just taken a copy of the map off the stack, so this fits.
+                // The constructor call has just popped a copy of the map's reference, so pushing
+                // "this" does not exceed the method's maximum stack size.
                 super.visitVarInsn(Opcodes.ALOAD, 0);
                 super.visitMethodInsn(
                         Opcodes.INVOKESTATIC,

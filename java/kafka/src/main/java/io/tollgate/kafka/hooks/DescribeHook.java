@@ -5,9 +5,9 @@ import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
- * Shortens the list of packed entries for DescribeProducers, whose answer is in the heap as a
- * whole. It hooks the partition and not the log, because a fork may use the log's list for other
- * ends.
+ * Limits the number of packed entries in a DescribeProducers response, because Kafka builds the
+ * whole response in the heap. The advice is on {@code Partition} and not on the log, because a fork
+ * may use the log's list of producers for other purposes.
  */
 final class DescribeHook implements Hook {
     private static final String ANSWER =

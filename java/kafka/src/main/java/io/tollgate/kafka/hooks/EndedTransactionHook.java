@@ -20,7 +20,7 @@ final class EndedTransactionHook implements Hook {
     @Override
     public List<AsmVisitorWrapper> advice(KafkaClassFile manager) throws Unsupported {
         manager.field(ENDED, "java.util.TreeMap");
-        // A merge would lose a field that the agent does not know.
+        // Merging two ended transactions would lose any field that the agent does not know.
         manager.other(METADATA).onlyFields("producerId", "firstOffset", "lastOffset");
         String descriptor = "(" + CompatibilityCheck.descriptor(COMPLETED) + ")V";
         return List.of(FaultHandler.around(CompletedAdvice.class).on(manager.method("completeTxn", descriptor)));
@@ -31,7 +31,10 @@ final class EndedTransactionHook implements Hook {
         return List.of(EndedTransactions.class);
     }
 
-    /** Runs for each transaction, so it normally only compares two numbers. */
+    /**
+     * Calls the agent if a log has more than {@link EndedTransactions#MAX} ended transactions. The
+     * advice runs at the end of each transaction, so it normally only compares two numbers.
+     */
     private static final class CompletedAdvice {
         @Advice.OnMethodExit(suppress = Throwable.class)
         static void exit(@Advice.This Object manager, @Advice.FieldValue(ENDED) TreeMap<Long, ?> ended) {

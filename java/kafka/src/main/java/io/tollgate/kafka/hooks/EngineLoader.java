@@ -11,15 +11,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Loads the native library for a broker, also if its temporary directory is mounted noexec. */
+/** Loads the engine's native library, even if the temporary directory is mounted noexec. */
 final class EngineLoader {
     private EngineLoader() {}
 
     /**
-     * Switches {@link Part#ENGINE} on or off.
+     * Loads the native library, and switches {@link Part#ENGINE} on if that succeeds, or else off.
      *
-     * @param properties the broker's own
-     * @return why the library does not load, or null
+     * @param properties the broker's config
+     * @return why the library cannot be loaded, or null if the library is loaded
      */
     static TollgateNativeException load(Map<String, ?> properties, Parts parts) {
         try {
@@ -32,13 +32,17 @@ final class EngineLoader {
         }
     }
 
-    /** A broker in a locked-down container can write only to its volumes. */
+    /**
+     * Returns the directories to try if the library cannot be loaded from the temporary directory.
+     * The log directories come first, because a broker in a locked-down container can write only to
+     * its volumes.
+     */
     private static List<Path> spareDirectories(Map<String, ?> properties) {
         Object logDirs = properties.containsKey("log.dirs") ? properties.get("log.dirs") : properties.get("log.dir");
         List<String> names =
                 new ArrayList<>(List.of(Objects.toString(logDirs, "").split(",")));
         names.add(Objects.toString(properties.get("metadata.log.dir"), ""));
-        // Kafka's start script sets it, for the broker's own log.
+        // Kafka's start script sets this property to the directory of server.log.
         names.add(System.getProperty("kafka.logs.dir", ""));
         names.add(System.getProperty("user.home", ""));
         List<Path> directories = new ArrayList<>();
@@ -48,7 +52,7 @@ final class EngineLoader {
                     directories.add(Path.of(name.strip()));
                 }
             } catch (InvalidPathException e) {
-                // The next one may do.
+                // Skip the invalid name, because another directory may work.
             }
         }
         return directories;

@@ -9,11 +9,12 @@ import net.bytebuddy.jar.asm.Opcodes;
 import net.bytebuddy.jar.asm.Type;
 
 /**
- * The code that counts what an advice suppresses:
+ * Generates the bytecode that counts a suppressed exception of an advice as an internal error:
  *
  * <pre>try { HeapCallbacks.failed(cause); } catch (Throwable ignored) {}</pre>
  *
- * <p>That call can fail, too, if the heap is full or Kafka's class loader does not see the agent.
+ * <p>The call has its own catch block, because the call fails if the heap is full or if Kafka's
+ * class loader does not see the agent.
  */
 final class FaultHandler extends StackManipulation.AbstractBase {
     static final Advice.ExceptionHandler INSTANCE = new Advice.ExceptionHandler.Simple(new FaultHandler());
@@ -23,7 +24,10 @@ final class FaultHandler extends StackManipulation.AbstractBase {
 
     private FaultHandler() {}
 
-    /** The advice of a class. What it suppresses counts as an internal error. */
+    /**
+     * Returns the advice that the given class defines. Each exception that the advice suppresses
+     * counts as an internal error.
+     */
     static Advice around(Class<?> advice) {
         return Advice.to(advice).withExceptionHandler(INSTANCE);
     }

@@ -3,9 +3,9 @@ package io.tollgate.kafka.hooks;
 import io.tollgate.kafka.config.Misfit;
 
 /**
- * The table of what the agent does in Kafka. A row has the feature that it builds on, and the
- * {@link Misfit} that is reported if one of its hooks does not fit. That report also speaks for the
- * features that build on this one.
+ * One thing that the agent does in Kafka, through the hooks that {@link Hooks} lists. A feature
+ * <i>fits</i> if the running Kafka version has all that those hooks need. A feature may build on
+ * another feature, its <i>base</i>, and then works only if the base fits, too.
  */
 enum Feature {
     REQUESTS(Group.REQUESTS, null, Misfit.REQUESTS),
@@ -27,15 +27,27 @@ enum Feature {
     CLEANER_BUFFER(Group.LOGS, HEAP_BUDGET, Misfit.CLEANER_BUFFER),
     PACKED_IDS(Group.LOGS, HEAP_BUDGET, Misfit.PACKED_IDS);
 
-    /** The features that are checked together. */
+    /** A set of features whose misfits are found and reported at the same time. */
     enum Group {
-        /** All their hooks are in KafkaApis, so they are settled before there is a broker. */
+        /**
+         * The features that handle requests. All their hooks are in {@code KafkaApis}, so the agent
+         * knows whether they fit as soon as that class loads.
+         */
         REQUESTS(true),
-        /** Controllers and kafka-configs need them, too. */
+        /**
+         * The features that add the agent's quota to Kafka's client quotas. Controllers and
+         * kafka-configs need these features, too, so a misfit is reported when the class loads.
+         */
         QUOTAS(true),
-        /** Tools load these classes and do not need the hooks, so only a broker gets a line. */
+        /**
+         * The features that track and bound producer state. Kafka's tools load the same classes but
+         * do not need the hooks, so a misfit is reported only for a broker.
+         */
         LOGS(false);
 
+        /**
+         * Whether a misfit is reported when the hooked class loads, without waiting for a broker.
+         */
         final boolean reportsAtLoad;
 
         Group(boolean reportsAtLoad) {
@@ -44,9 +56,13 @@ enum Feature {
     }
 
     final Group group;
-    /** An earlier row, or null. */
+    /** The feature that this feature builds on, or null. A base is always declared earlier. */
     final Feature base;
 
+    /**
+     * The {@link Misfit} to report if a hook of this feature does not fit. The report also covers
+     * the features that build on this feature.
+     */
     final Misfit misfit;
 
     Feature(Group group, Feature base, Misfit misfit) {
@@ -55,7 +71,7 @@ enum Feature {
         this.misfit = misfit;
     }
 
-    /** Whether this is the other feature, or builds on it. */
+    /** Whether this feature is {@code other}, or builds on {@code other} directly or indirectly. */
     boolean needs(Feature other) {
         return this == other || base != null && base.needs(other);
     }

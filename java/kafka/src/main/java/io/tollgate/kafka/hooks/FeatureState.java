@@ -13,25 +13,33 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 
 /**
- * Knows which features run on this Kafka: the outcome of each hook, and the parts that are off.
- * The transformer records the outcomes, and a new broker calls {@link #check}. Other packages get
- * only the {@link Parts}.
+ * Records which features work on the running Kafka version: the outcome of each hook, and the parts
+ * that are off. {@link HookTransformer} records the outcomes, and {@link BrokerGuards} calls
+ * {@link #check} for each new broker. Other packages get only the {@link Parts}.
  */
 final class FeatureState {
-    /** @param lack why a hook was left out; null if it was applied */
+    /**
+     * The result of trying to apply a hook to a Kafka class.
+     *
+     * @param lack why the hook was left out, or null if the hook was applied
+     */
     private record Outcome(String lack) {}
 
     private static final Outcome APPLIED = new Outcome(null);
 
     final Parts parts = new Parts();
-    /** That of KafkaApis; null until that class is hooked. */
+    /** The generation of the loaded {@code KafkaApis} class, or null until that class is hooked. */
     volatile Generation generation;
 
     private final Map<Feature, List<Hook>> hooks = new EnumMap<>(Feature.class);
-    /** Has no hook whose class the JVM has not loaded yet. */
+    /** The outcome of each hook. A hook is absent until the JVM loads the class that it changes. */
     private final Map<Hook, Outcome> outcomes = new ConcurrentHashMap<>();
 
-    /** @param table a feature for which it has no hook does not run */
+    /**
+     * Creates a state in which no hook has an outcome yet.
+     *
+     * @param table returns the hooks of a feature. A feature without hooks never fits
+     */
     FeatureState(Function<Feature, List<Hook>> table) {
         for (Feature feature : Feature.values()) {
             hooks.put(feature, table.apply(feature));
@@ -39,11 +47,12 @@ final class FeatureState {
     }
 
     /**
-     * Finds what works on a new broker, and reports what does not and has had no line yet.
+     * Returns the features of a group that fit a new broker. This method reports each feature that
+     * does not fit, unless the feature was reported when its class loaded, or its base does not fit
+     * either.
      *
-     * @param kafka loads the broker's classes
-     * @param properties the broker's own
-     * @return the features of the group that fit
+     * @param kafka the class loader of the broker's classes
+     * @param properties the broker's config
      */
     Set<Feature> check(Group group, ClassLoader kafka, Map<String, ?> properties) {
         Set<Feature> fitting = EnumSet.noneOf(Feature.class);
@@ -61,21 +70,28 @@ final class FeatureState {
         return fitting;
     }
 
-    /** The same question for one feature, without a report. */
+    /**
+     * Returns whether a feature and all features that it builds on fit a broker. Unlike
+     * {@link #check}, this method does not report a misfit itself.
+     */
     boolean fits(Feature feature, ClassLoader kafka, Map<String, ?> properties) {
         boolean hasBase = feature.base == null || fits(feature.base, kafka, properties);
         return hasBase && lack(feature, kafka, properties) == null;
     }
 
-    /** Whether a new broker hears of quotas that are set while it runs. It checks their group. */
+    /**
+     * Returns whether the agent is notified of quota changes while a new broker runs. This method
+     * calls {@link #check} for {@link Group#QUOTAS}, so it also reports the misfits of that group.
+     */
     boolean hearsOfQuotas(ClassLoader kafka, Map<String, ?> properties) {
         Set<Feature> fitting = check(Group.QUOTAS, kafka, properties);
         return fitting.contains(hasZooKeeper(properties) ? Feature.ZOOKEEPER_QUOTAS : Feature.KRAFT_QUOTAS);
     }
 
     /**
-     * @return what this Kafka lacks for the feature's own hooks, or null. Loads and tries their
-     *     classes
+     * Returns what this Kafka version lacks for a feature's own hooks, or null if nothing is
+     * lacking. The feature's base is not checked. This method loads the hooked classes, and runs
+     * the self-tests of the hooks ({@link Hook#difference}).
      */
     String lack(Feature feature, ClassLoader kafka, Map<String, ?> properties) {
         if (hooksOf(feature).isEmpty()) {
@@ -108,7 +124,10 @@ final class FeatureState {
         return outcome == null ? hook.owners().get(0) + " is missing or has changed" : outcome.lack;
     }
 
-    /** Loading a class applies its hooks. The broker would load it soon anyway. */
+    /**
+     * Loads a Kafka class without initializing it, and returns whether that succeeded. Loading
+     * applies the hooks of the class. The broker would load the class soon anyway.
+     */
     private static boolean load(String owner, ClassLoader kafka) {
         try {
             Class.forName(owner, false, kafka);
@@ -137,13 +156,16 @@ final class FeatureState {
         }
     }
 
-    /** Loads no class, so it is false until the classes of all its hooks have come. */
+    /**
+     * Returns whether all hooks of a feature have been applied. This method loads no class, so it
+     * returns false until the JVM has loaded all classes that those hooks change.
+     */
     boolean isApplied(Feature feature) {
         List<Hook> own = hooksOf(feature);
         return !own.isEmpty() && own.stream().allMatch(hook -> outcomes.get(hook) == APPLIED);
     }
 
-    /** Whether one of the classes that have come so far did not fit. */
+    /** Returns whether a loaded Kafka class lacks something that the feature's own hooks need. */
     boolean isLeftOut(Feature feature) {
         return hooksOf(feature).stream()
                 .map(outcomes::get)

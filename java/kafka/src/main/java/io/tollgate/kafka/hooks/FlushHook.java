@@ -5,8 +5,9 @@ import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
- * Syncs the agent's files when Kafka syncs a log, just before it moves the recovery point. After a
- * roll, Kafka does that in the background. Without this hook, a roll syncs them at once.
+ * Syncs a log's packed files when Kafka flushes the log, before Kafka moves the recovery point.
+ * After a segment roll, Kafka flushes in the background. Without this hook, the thread that rolls
+ * the segment has to sync the packed files itself.
  */
 final class FlushHook implements Hook {
     private final LogHook log = new LogHook();

@@ -3,12 +3,18 @@ package io.tollgate.kafka.hooks;
 import java.util.Arrays;
 
 /**
- * Some forks of Kafka handle produce requests in a subclass of KafkaApis, which may never call the
- * hooked method.
+ * Detects forks of Kafka that handle produce requests in a subclass of {@code KafkaApis}. Such a
+ * subclass may never call the hooked method, so the agent cannot guard that broker.
  */
 final class Forks {
     private Forks() {}
 
+    /**
+     * Checks that a broker handles produce requests with the method of {@code KafkaApis} itself.
+     *
+     * @param apis the runtime class of the broker's {@code KafkaApis} object
+     * @throws IllegalStateException if a subclass declares its own handler
+     */
     static void requireKafkasHandler(Class<?> apis) {
         for (Class<?> type = apis; type != null; type = type.getSuperclass()) {
             if (type.getName().equals(CompatibilityCheck.KAFKA_APIS)) {

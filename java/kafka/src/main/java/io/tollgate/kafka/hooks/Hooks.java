@@ -3,7 +3,10 @@ package io.tollgate.kafka.hooks;
 import io.tollgate.kafka.broker.Generation;
 import java.util.List;
 
-/** The hooks of each feature. They stand apart from {@link Feature}, which their callbacks use. */
+/**
+ * Lists the hooks of each {@link Feature}. The hooks' callbacks use {@code Feature}, so a list
+ * inside that enum would create a dependency cycle.
+ */
 final class Hooks {
     private Hooks() {}
 

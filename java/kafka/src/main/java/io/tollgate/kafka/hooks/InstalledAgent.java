@@ -3,13 +3,17 @@ package io.tollgate.kafka.hooks;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.List;
 
-/** Advice in Kafka's classes holds no object of the agent, so its callbacks find the state here. */
+/**
+ * Holds the agent's state for this JVM in static fields. Advice in Kafka's classes has no reference
+ * to an object of the agent, so the callbacks look up the state here.
+ */
 final class InstalledAgent {
     private static volatile FeatureState features = new FeatureState(feature -> List.of());
 
     /**
-     * The first callback that needs the runtime creates it. No hook may do that while it changes a
-     * class, because the JVM would not hook the classes that load meanwhile.
+     * Holds the {@link AgentRuntime}, and creates it when the first callback needs it. A hook must
+     * not ask for the runtime while a class is being transformed, because the JVM would not apply
+     * hooks to the classes that creating the runtime loads.
      */
     private static final class Lazy {
         static volatile AgentRuntime runtime = new AgentRuntime(Jvm.real(), features);
@@ -17,12 +21,15 @@ final class InstalledAgent {
 
     private InstalledAgent() {}
 
-    /** Call it before the first class is hooked. */
+    /** Sets the {@link FeatureState} of this JVM. Call this method before any class is hooked. */
     static void install(FeatureState ofThisJvm) {
         features = ofThisJvm;
     }
 
-    /** The callbacks go to this runtime from now on. A simulation starts a new JVM that way. */
+    /**
+     * Directs all further callbacks to the given runtime. Tests use this method to simulate a new
+     * JVM.
+     */
     static void replace(AgentRuntime runtime) {
         features = runtime.features;
         Lazy.runtime = runtime;

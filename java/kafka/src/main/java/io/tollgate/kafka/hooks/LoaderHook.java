@@ -6,9 +6,10 @@ import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
- * Turns a {@link StoreException} into its IOException when it leaves the load of a log. Kafka then
- * fails that log directory, and not the whole startup. Within the load, an IOException would make a
- * recovery delete segments.
+ * Replaces a {@link StoreException} that {@code LogLoader.load} throws with its cause, an
+ * {@code IOException}. Kafka then fails only that log directory, and not the whole startup. The
+ * store must not throw the {@code IOException} directly, because log recovery would then delete
+ * segments.
  */
 final class LoaderHook implements Hook {
     @Override

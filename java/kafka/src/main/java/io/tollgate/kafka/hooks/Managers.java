@@ -5,11 +5,19 @@ import io.tollgate.kafka.pack.ProducerMap;
 import java.lang.reflect.Field;
 import java.util.Optional;
 
-/** Finds the agent's object for a log from Kafka's ProducerStateManager: it owns that one's map. */
+/**
+ * Finds the {@link TrackedLog} that belongs to one of Kafka's {@code ProducerStateManager} objects.
+ * The manager's map of entries is a {@link ProducerMap}, and the owner of that map is the
+ * {@code TrackedLog}.
+ */
 final class Managers {
     static final String PRODUCERS = "producers";
 
-    /** Empty in a Kafka that keeps its entries elsewhere. Its other hooks may still fit. */
+    /**
+     * The field that holds the map of entries, for each class of manager. The value is empty if
+     * this Kafka version has no such field. That is not an error, because hooks that do not need
+     * the field may still fit.
+     */
     private static final ClassValue<Optional<Field>> MAP = new ClassValue<>() {
         @Override
         protected Optional<Field> computeValue(Class<?> type) {
@@ -25,7 +33,10 @@ final class Managers {
 
     private Managers() {}
 
-    /** @return null if the manager has Kafka's own map */
+    /**
+     * Returns the tracked log of a {@code ProducerStateManager}, or null if the agent has not
+     * replaced the manager's map.
+     */
     static TrackedLog logOf(Object manager) {
         Optional<Field> map = MAP.get(manager.getClass());
         try {
@@ -35,7 +46,7 @@ final class Managers {
         }
     }
 
-    /** The same for the manager's map. */
+    /** Returns the tracked log that owns a map of entries, or null if no tracked log owns it. */
     static TrackedLog ownerOf(Object entries) {
         return entries instanceof ProducerMap<?> map && map.owner() instanceof TrackedLog log ? log : null;
     }

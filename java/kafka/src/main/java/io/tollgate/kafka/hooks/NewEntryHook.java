@@ -6,8 +6,9 @@ import net.bytebuddy.asm.Advice;
 import net.bytebuddy.asm.AsmVisitorWrapper;
 
 /**
- * Tells of each entry that Kafka adds or loads. It changes nothing and needs little, so it may
- * still fit a Kafka that {@link ProducerStateHook} does not.
+ * Tells the agent of each producer entry that Kafka adds or loads. This hook changes no state of
+ * Kafka, and needs only one field and one method of {@code ProducerStateManager}. So it may fit a
+ * Kafka version that {@link ProducerStateHook} does not fit.
  */
 final class NewEntryHook implements Hook {
     private static final String PARTITION = "topicPartition";

@@ -6,14 +6,23 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The quotas of each broker and controller, by Kafka's QuotaManagers: a broker's KafkaApis and its
- * listener for quotas share this object.
+ * Holds the {@link LiveQuotas} of each broker and controller in this JVM. Kafka's
+ * {@code QuotaManagers} object identifies the node, because a broker's {@code KafkaApis} and its
+ * listener for quota changes share one {@code QuotaManagers}.
  */
 final class NodeQuotas {
-    /** @param managers a weak reference, because nothing tells when a controller closes */
+    /**
+     * A broker or controller, with its quotas.
+     *
+     * @param managers the node's {@code QuotaManagers}. The reference is weak, because the agent is
+     *     not notified when a controller shuts down
+     */
     private record Node(WeakReference<Object> managers, LiveQuotas quotas) {}
 
-    /** Not a map, because two QuotaManagers can be equal. */
+    /**
+     * The known nodes. This is a list that is searched by identity, and not a map, because the
+     * {@code QuotaManagers} of two nodes can be equal.
+     */
     private final List<Node> nodes = new ArrayList<>();
 
     synchronized LiveQuotas of(Object quotaManagers) {

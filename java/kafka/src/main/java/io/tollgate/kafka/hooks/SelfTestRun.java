@@ -9,14 +9,14 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs the {@link PackingSelfTest} once in a JVM, in such a way that it cannot block startup.
+ * Runs the {@link PackingSelfTest} once in a JVM, in such a way that the test cannot block startup.
  *
  * <p>The test has a thread of its own. So startup need not wait for a disk that hangs, and the
  * hooks can tell the test's calls from those of a log.
  *
  * <p>Only Kafka's behaviour can fail the test. If the machine keeps the test from finishing,
- * packing stays on. Otherwise a full disk or heap would cost the packed producers, and the heap its
- * protection.
+ * packing stays on. Otherwise a full disk or heap at startup would disable packing: the broker
+ * could not load its packed entries, and its heap would be unprotected.
  */
 final class SelfTestRun extends Thread {
     private static final long TIMEOUT_MS = 5_000;
@@ -27,8 +27,11 @@ final class SelfTestRun extends Thread {
     private final List<String> folders;
     private final long timeoutMs;
 
+    /**
+     * How this Kafka version differs from what packing assumes, or null if no difference is known.
+     */
     private volatile String incompatibility;
-    /** Why the test has not finished, or null once it has. */
+    /** Why the test has not finished, or null once the test has passed. */
     private volatile String obstacle = "it takes too long";
 
     /**
@@ -49,7 +52,8 @@ final class SelfTestRun extends Thread {
      */
     static synchronized String incompatibility() {
         if (ofThisJvm == null) {
-            // Memory comes first, because older versions of Kafka sync each snapshot.
+            // Try /dev/shm first, which is in memory, because older versions of Kafka sync each
+            // snapshot.
             ofThisJvm = new SelfTestRun(List.of("/dev/shm", System.getProperty("java.io.tmpdir")), TIMEOUT_MS);
             verdict = ofThisJvm.await();
         }
@@ -60,6 +64,11 @@ final class SelfTestRun extends Thread {
         return currentThread() instanceof SelfTestRun;
     }
 
+    /**
+     * Starts the test, and waits until it ends or the timeout passes. Returns how this Kafka
+     * version differs from what packing assumes, or null if no difference was found. Logs a warning
+     * if the test could not finish.
+     */
     String await() {
         try {
             start();
@@ -116,7 +125,7 @@ final class SelfTestRun extends Thread {
                 selfTest.checkSnapshots(file);
                 return true;
             } finally {
-                // Unlike Files.delete, it cannot hide a difference behind an exception of its own.
+                // Files.delete could throw, and so hide the test's IncompatibilityException.
                 file.toFile().delete();
             }
         } catch (IOException | SecurityException e) {

@@ -11,8 +11,9 @@ import net.bytebuddy.matcher.ElementMatcher;
 import net.bytebuddy.matcher.ElementMatchers;
 
 /**
- * The part of {@link ProducerStateHook} that writes, reads and deletes snapshots. An error of
- * Kafka's own file has to reach Kafka, so the advice that writes and reads suppresses nothing.
+ * The advice of {@link ProducerStateHook} for the methods that write, read and delete producer
+ * snapshots. An I/O error on a snapshot file has to reach Kafka, so {@code WriteAdvice} and
+ * {@code ReadAdvice} suppress no exceptions.
  */
 final class SnapshotAdvice {
     static final String DIRECTORY = "logDir";
@@ -31,7 +32,10 @@ final class SnapshotAdvice {
                                 .or(manager.method("removeAndMarkSnapshotForDeletion", "(J)Ljava/util/Optional;"))));
     }
 
-    /** Older versions always sync the file, and have no third parameter for that. */
+    /**
+     * Returns a matcher for Kafka's {@code writeSnapshot}. Its third parameter says whether to sync
+     * the file. Older Kafka versions lack that parameter, and always sync.
+     */
     private static ElementMatcher<MethodDescription> writer(KafkaClassFile manager) throws Unsupported {
         ElementMatcher<MethodDescription> withSync =
                 ElementMatchers.named("writeSnapshot").and(ElementMatchers.takesArguments(3));

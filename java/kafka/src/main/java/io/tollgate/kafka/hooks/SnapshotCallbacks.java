@@ -17,14 +17,22 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Called when Kafka writes, reads, syncs or deletes a producer snapshot. Public only because
- * Kafka's package calls it. Writing and reading throw only what Kafka's own code would for Kafka's
- * own file, unless the log's store has failed.
+ * The methods that the hooks call when Kafka writes, reads, syncs or deletes a producer snapshot.
+ * The methods are public only because Kafka's packages call them.
+ *
+ * <p>Unless the log's store has failed, {@link #write} and {@link #read} throw only the exceptions
+ * that Kafka's own code could throw for a snapshot file.
  */
 public final class SnapshotCallbacks {
     private SnapshotCallbacks() {}
 
-    /** @return the entries that Kafka is to write; null if the agent has written the snapshot */
+    /**
+     * Writes a log's snapshot, unless Kafka's own code can do that.
+     *
+     * @param sync whether Kafka would sync the file now, and not at the next flush
+     * @return the entries that Kafka is to write, or null if Kafka must not write the snapshot: the
+     *     agent has written the file, or has left it empty after an internal error
+     */
     public static Map<?, ?> write(File file, Map<?, ?> entries, boolean sync) throws IOException {
         TrackedLog log = Managers.ownerOf(entries);
         if (log == null) {
@@ -38,7 +46,7 @@ public final class SnapshotCallbacks {
                 throw e;
             }
             budget().addFault(e);
-            // Kafka's writer does not truncate the file, so it must be empty in either case.
+            // Empty the file, which may be partly written. Kafka's writer would not truncate it.
             PackedFolder.leaveEmpty(file.toPath());
             if (log.state().producers().packedCount() == 0) {
                 return entries;
@@ -50,6 +58,7 @@ public final class SnapshotCallbacks {
         }
     }
 
+    /** Begins the current thread's search for a usable snapshot of the manager's log. */
     public static void willLoad(Object manager, long nowMs) {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {
@@ -57,6 +66,7 @@ public final class SnapshotCallbacks {
         }
     }
 
+    /** Ends the current thread's search for a snapshot, whether or not Kafka has loaded one. */
     public static void hasLoaded() {
         SnapshotLoads.Search search = InstalledAgent.runtime().search.get();
         InstalledAgent.runtime().search.remove();
@@ -65,7 +75,12 @@ public final class SnapshotCallbacks {
         }
     }
 
-    /** @return the entries that Kafka still has to add; null if Kafka is to read the snapshot */
+    /**
+     * Loads a snapshot as packed entries, unless Kafka's own code is to read the file.
+     *
+     * @return the entries with an open transaction, which Kafka must add itself, or null if Kafka
+     *     is to read the snapshot
+     */
     public static List<?> read(File file) throws IOException {
         SnapshotLoads.Search search = InstalledAgent.runtime().search.get();
         if (search == null) {
@@ -93,6 +108,7 @@ public final class SnapshotCallbacks {
         }
     }
 
+    /** Syncs a log's packed files, before Kafka flushes the log up to the given offset. */
     public static void willFlush(Object manager, long offset) {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {
@@ -100,6 +116,7 @@ public final class SnapshotCallbacks {
         }
     }
 
+    /** Schedules the cleaning of a log's packed files, after Kafka has deleted a snapshot. */
     public static void deleted(Object manager) {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {
@@ -107,6 +124,7 @@ public final class SnapshotCallbacks {
         }
     }
 
+    /** Rewrites a log's latest snapshot if necessary, before Kafka closes the log. */
     public static void willClose(Object manager) {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {

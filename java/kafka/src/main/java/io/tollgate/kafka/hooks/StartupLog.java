@@ -13,16 +13,22 @@ import io.tollgate.kafka.report.Version;
 import java.util.Set;
 
 /**
- * Tells the operator whether a broker has got a guard, and what is wrong with its settings.
+ * Logs whether the agent guards a broker, and which of the agent's settings are invalid.
  *
- * @param node names the broker in each line; empty for the first broker of the JVM
+ * @param node the text that identifies the broker in a log line, such as "; node.id = 2". The text
+ *     is empty for the first broker of the JVM
  */
 record StartupLog(HeapBudget budget, String node) {
     StartupLog withNodeId(Object id) {
         return new StartupLog(budget, "; node.id = " + id);
     }
 
-    /** @param hasBudget whether the heap's budget runs on this broker */
+    /**
+     * Logs that the agent guards the broker, unless an invalid setting disables quotas. Also logs
+     * any invalid settings.
+     *
+     * @param hasBudget whether the heap budget runs on this broker
+     */
     void guarded(Settings settings, String jmxName, boolean hasBudget) {
         if (settings.hasQuotas()) {
             String details = node.isEmpty() ? ", " + budget : node + ", JMX " + jmxName;

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.hooks;
 
-/** This Kafka version lacks something. The message says what. */
+/** Thrown if this Kafka version lacks something that a hook needs. The message says what. */
 final class Unsupported extends Exception {
     private static final long serialVersionUID = 1L;
 
