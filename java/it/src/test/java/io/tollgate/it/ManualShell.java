@@ -70,13 +70,20 @@ public final class ManualShell {
                 .replace("/opt/tollgate/tollgate-kafka-agent.jar", "'" + BuildTree.agentJar() + "'");
         Path output = Files.createTempFile(home, "output", ".txt");
         String environment = "PATH=$PWD/bin:$PATH; export JMX_PORT=" + broker.jmxPort() + "; ";
-        ChildProcess shell =
-                ChildProcess.start(List.of("bash", "-euo", "pipefail", "-c", environment + command), home, output);
+        String script = environment + cleanEnvFunction() + command;
+        List<String> bash = List.of("bash", "-euo", "pipefail", "-c", script);
+        ChildProcess shell = ChildProcess.start(bash, home, output);
         if (!shell.waitFor(timeout)) {
             shell.signal("KILL");
             fail(command + " has not ended: " + Files.readString(output));
         }
         assertEquals(0, shell.exitCode(), command + ": " + Files.readString(output));
         return Files.readString(output).strip();
+    }
+
+    /** Returns the manual's definition of the shell function that precedes each Kafka tool. */
+    private static String cleanEnvFunction() throws IOException {
+        String page = Files.readString(BuildTree.repository().resolve("docs/install.md"));
+        return page.split("### Run Kafka's tools")[1].split("```(sh)?")[1];
     }
 }

@@ -75,12 +75,18 @@ class ManualCommandsTest {
             Path script = Files.writeString(home.resolve(tool.group()), SCRIPT);
             Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
         }
-        ProcessBuilder shell = new ProcessBuilder("bash", "-ec", commands + STILL_SET)
+        ProcessBuilder shell = new ProcessBuilder("bash", "-ec", cleanEnv() + commands + STILL_SET)
                 .directory(home.toFile())
                 .redirectErrorStream(true);
         VARIABLES.forEach(name -> shell.environment().put(name, "of-the-broker"));
         Process process = shell.start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertEquals(0, process.waitFor(), commands + output);
+    }
+
+    /** Returns the manual's definition of the shell function that precedes each Kafka tool. */
+    private static String cleanEnv() throws Exception {
+        String page = Files.readString(Path.of("../../docs/install.md"));
+        return page.split("### Run Kafka's tools")[1].split("```(sh)?")[1];
     }
 }

@@ -38,8 +38,9 @@ class RaiseCommandTest {
      */
     @Test
     void the_command_empties_the_same_variables_as_the_manual() throws Exception {
-        String page = Files.readString(Path.of("../../docs/troubleshooting.md"));
-        String inManual = page.replace("\\\n", "").split("```sh\n")[1].split(" bin/kafka-configs.sh")[0];
+        String page = Files.readString(Path.of("../../docs/install.md"));
+        String function = page.split("clean_env\\(\\) \\{\\s+env ")[1];
+        String inManual = function.split(" \"\\$@\"")[0].replaceAll("\\\\\n *", "");
         assertEquals(inManual, RaiseCommand.ENVIRONMENT.replaceFirst("'?-javaagent:.*", ""));
     }
 
