@@ -11,7 +11,6 @@ services:
       - ./tollgate-kafka-agent.jar:/opt/tollgate/tollgate-kafka-agent.jar:ro
     environment:
       KAFKA_OPTS: -javaagent:/opt/tollgate/tollgate-kafka-agent.jar
-      KAFKA_PRODUCER_ID_QUOTA_MODE: pack
 
       # `status` needs a JMX port, because the image's Java cannot attach to a process. The port
       # has no login, so it listens only inside the container.

@@ -87,6 +87,9 @@ class Deploy(unittest.TestCase):
         # The rescue of a broker that is out of memory needs this setting.
         [(name, value)] = re.findall(r"`(KAFKA_\w+)=(\d+)`", (ROOT / "docs/out-of-memory.md").read_text())
         environment[name] = value
+        # The file keeps the default mode. A variable must be able to change it.
+        self.assertNotIn("KAFKA_PRODUCER_ID_QUOTA_MODE", environment)
+        environment["KAFKA_PRODUCER_ID_QUOTA_MODE"] = "pack"
 
         log = self.start_as_in_docker(service["image"].split(":")[1], environment)
         self.assertRegex(log, "Tollgate guards this broker: mode pack, .*, heap budget")
