@@ -47,7 +47,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>ReRecorded:'
     name: tollgate_user_rerecorded_producer_ids_total
     type: COUNTER
-    help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs."
+    help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs. A jump after a restart or a leader change is normal."
     labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>LivePids:'
     name: tollgate_user_live_producer_ids
@@ -62,7 +62,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Tokens:'
     name: tollgate_user_tokens
     type: GAUGE
-    help: "New producer IDs that may come at once now. NaN without a quota, and in the sums."
+    help: "New producer IDs that may come at once now. NaN without a quota, and in the sums. 0 is normal after many clients have restarted."
     labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Layers:'
     name: tollgate_user_filter_layers
@@ -113,7 +113,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>ReRecorded:'
     name: tollgate_rerecorded_producer_ids_total
     type: COUNTER
-    help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs."
+    help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs. A jump after a restart or a leader change is normal."
   - pattern: '^kafka.server<type=ProducerIds><>LivePids:'
     name: tollgate_live_producer_ids
     type: GAUGE
@@ -173,7 +173,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>IgnoredAddresses:'
     name: tollgate_ignored_addresses_total
     type: COUNTER
-    help: "Times that there was no memory to count a user's new producer IDs by address. One client can then use up the quota of its user."
+    help: "Times that there was no memory to count a user's new producer IDs by address. One client can then use up the quota of its user. If it grows, raise producer.id.quota.max.memory.bytes."
   - pattern: '^kafka.server<type=ProducerIds><>DroppedOldProducers:'
     name: tollgate_dropped_old_producers_total
     type: COUNTER
@@ -197,7 +197,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>RefusedDelays:'
     name: tollgate_refused_delays_total
     type: COUNTER
-    help: "Requests refused because too many were waiting already."
+    help: "Requests refused because too many were waiting already. If it grows, raise producer.id.quota.max.delayed.requests and .bytes, or shorten the delay. MaxHeldConnections limits them, too."
   - pattern: '^kafka.server<type=ProducerIds><>HeldConnections:'
     name: tollgate_held_connections
     type: GAUGE
@@ -217,7 +217,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>UnchargedTransactionalIds:'
     name: tollgate_uncharged_transactional_ids_total
     type: COUNTER
-    help: "Transactional producers that passed over the quota, because a longer wait could cost their clients an open transaction."
+    help: "Transactional producers that passed over the quota, because a longer wait could cost their clients an open transaction. If it grows, raise the quota, or make the client reuse its IDs."
   - pattern: '^kafka.server<type=ProducerIds><>HeapLimitPercent:'
     name: tollgate_heap_limit_percent
     type: GAUGE
@@ -317,11 +317,11 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>RefusedForHeap:'
     name: tollgate_refused_for_heap_requests_total
     type: COUNTER
-    help: "Like HeapRefusals, but only the requests that were really refused."
+    help: "Requests that were really refused for the heap, so only in mode enforce."
   - pattern: '^kafka.server<type=ProducerIds><>HeapSharedAccounts:'
     name: tollgate_heap_shared_accounts_total
     type: COUNTER
-    help: "Times that a user or an address was counted together with others, because too many were tracked."
+    help: "Times that a user or an address was counted together with others, because too many were tracked. If it grows while HeapRefusals does, clients that do not leak may be refused."
   - pattern: '^kafka.server<type=ProducerIds><>ClientSensorBytes:'
     name: tollgate_client_sensor_bytes
     type: GAUGE

@@ -109,15 +109,15 @@ class WatchIT {
     }
 
     @Test
-    void the_metrics_page_lists_exactly_the_jmx_attributes_and_their_types() throws Exception {
-        MetricsPage page = MetricsPage.read();
+    void the_list_has_exactly_the_jmx_attributes_and_their_types() throws Exception {
+        AttributeList list = AttributeList.read();
         Map<String, String> both = new TreeMap<>();
-        page.ofBoth().forEach((attribute, row) -> both.put(attribute, row.type()));
+        list.ofBoth().forEach((attribute, row) -> both.put(attribute, row.type()));
         Map<String, String> ofUser = new TreeMap<>(both);
         ofUser.put("Clients", "java.lang.String");
-        assertEquals(ofUser, new TreeMap<>(jmx.types(bean("alice"))), "docs/metrics.md, the first table");
-        page.ofSums().forEach((attribute, row) -> both.put(attribute, row.type()));
-        assertEquals(both, new TreeMap<>(jmx.types(Guarded.TOTALS)), "docs/metrics.md, both tables");
+        assertEquals(ofUser, new TreeMap<>(jmx.types(bean("alice"))), "a user's bean");
+        list.ofSums().forEach((attribute, row) -> both.put(attribute, row.type()));
+        assertEquals(both, new TreeMap<>(jmx.types(Guarded.TOTALS)), "the broker's bean");
     }
 
     /**
@@ -126,10 +126,10 @@ class WatchIT {
      */
     @Test
     void prometheus_gets_each_attribute_with_its_value_and_its_user() throws Exception {
-        MetricsPage page = MetricsPage.read();
-        Map<String, Object> before = readings(page);
+        AttributeList list = AttributeList.read();
+        Map<String, Object> before = readings(list);
         Map<String, Double> samples = Exporter.samples(exporter.scrape());
-        Map<String, Object> after = readings(page);
+        Map<String, Object> after = readings(list);
         before.forEach((sample, value) -> {
             assertTrue(samples.containsKey(sample), sample + " is not among " + samples.keySet());
             double low = Math.min(number(value), number(after.get(sample)));
@@ -141,7 +141,7 @@ class WatchIT {
         });
         Set<String> undocumented = new TreeSet<>(samples.keySet());
         undocumented.removeIf(sample -> !sample.startsWith("tollgate_") || before.containsKey(sample));
-        assertEquals(Set.of(), undocumented, "missing in docs/metrics.md");
+        assertEquals(Set.of(), undocumented, "missing in attributes.properties");
         assertEquals(
                 (double) RATE, samples.get(Exporter.ofUser("tollgate_user_admitted_producer_ids_total", label(EVE))));
         assertEquals(2.0, samples.get(Exporter.ofUser("tollgate_user_throttled_requests_total", label(EVE))));
@@ -152,10 +152,10 @@ class WatchIT {
         assertEquals(0.0, samples.get("jmx_scrape_error"));
     }
 
-    /** The JMX value of each sample that the page lists. */
-    private static Map<String, Object> readings(MetricsPage page) throws Exception {
+    /** The JMX value of each sample in the list. */
+    private static Map<String, Object> readings(AttributeList list) throws Exception {
         Map<String, Object> readings = new LinkedHashMap<>();
-        for (var row : page.ofBoth().entrySet()) {
+        for (var row : list.ofBoth().entrySet()) {
             for (String user : List.of("alice", "bob", EVE)) {
                 readings.put(
                         Exporter.ofUser("tollgate_user_" + row.getValue().metric(), label(user)),
@@ -165,7 +165,7 @@ class WatchIT {
                 readings.put("tollgate_" + row.getValue().metric(), jmx.attribute(Guarded.TOTALS, row.getKey()));
             }
         }
-        for (var row : page.ofSums().entrySet()) {
+        for (var row : list.ofSums().entrySet()) {
             Object value = jmx.attribute(Guarded.TOTALS, row.getKey());
             String metric = row.getValue().metric();
             if (metric == null) {
