@@ -62,7 +62,6 @@ class ClientLibraries {
 
     private static final String KAFKA = System.getProperty("tollgate.clients.kafka", BrokerBuilder.NEWEST);
     private static final List<ClientRun> RUNS = new ArrayList<>();
-    private static final List<ClientRun> GIVEN_UP = new ArrayList<>();
     private static int planned;
     private static int passed;
     private static BrokerProcess broker;
@@ -79,7 +78,7 @@ class ClientLibraries {
                 && KAFKA.equals(BrokerBuilder.NEWEST)
                 && passed == planned
                 && planned > 3 * PROGRAMS.size()) {
-            ClientsPage.write(RUNS, GIVEN_UP);
+            ClientsPage.write(RUNS);
         }
     }
 
@@ -128,7 +127,6 @@ class ClientLibraries {
                     ClientRun.tell("%s", with.line());
                     with.assertDelivered();
                     assertEquals(0, Guarded.total(scarce, "Faults"));
-                    GIVEN_UP.add(without);
                 })
                 .onClose(scarce::close);
     }

@@ -1,6 +1,5 @@
 package io.tollgate.measure;
 
-import static io.tollgate.measure.DocsPart.format;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -9,7 +8,6 @@ import io.tollgate.it.client.ClientProgram.Result;
 import io.tollgate.it.client.ClientRun;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.DoubleSummaryStatistics;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,31 +18,9 @@ final class ClientsPage {
 
     private ClientsPage() {}
 
-    /**
-     * Replaces what stands between the page's markers.
-     *
-     * @param givenUp the runs in which a library lacked its setting
-     */
-    static void write(List<ClientRun> runs, List<ClientRun> givenUp) throws IOException, InterruptedException {
-        PART.write(text(runs, givenUp));
-    }
-
-    static String text(List<ClientRun> runs, List<ClientRun> givenUp) {
-        List<ClientRun> idempotent = inMode(runs, "advised");
-        ClientRun transactions = inMode(runs, "transactions").get(0);
-        DoubleSummaryStatistics waits =
-                idempotent.stream().mapToDouble(ClientRun::overQuotaS).summaryStatistics();
-        String all = format(
-                "Tested: %s. Each delivered all %,d messages of %d idempotent producers, which were over the quota for"
-                        + " %.0f to %.0f s, and exactly the %,d committed messages of %d transactional producers.",
-                libraries(idempotent),
-                idempotent.get(0).load().all(),
-                idempotent.get(0).load().producers(),
-                waits.getMin(),
-                waits.getMax(),
-                transactions.load().all(),
-                transactions.load().producers());
-        return DocsPart.wrap(all) + "\n" + DocsPart.wrap(withoutSetting(givenUp));
+    /** Replaces what stands between the page's markers. */
+    static void write(List<ClientRun> runs) throws IOException, InterruptedException {
+        PART.write(DocsPart.wrap("Tested: " + libraries(inMode(runs, "advised")) + "."));
     }
 
     private static List<ClientRun> inMode(List<ClientRun> runs, String mode) {
@@ -58,16 +34,5 @@ final class ClientsPage {
         List<String> libraries = new ArrayList<>();
         versions.forEach((client, its) -> libraries.add(client + " " + DocsPart.list(its)));
         return String.join(", ", libraries);
-    }
-
-    private static String withoutSetting(List<ClientRun> runs) {
-        List<String> failed = runs.stream()
-                .map(ClientRun::result)
-                .map(result -> format("%d with %s %s", result.failed().size(), result.client(), result.version()))
-                .toList();
-        return format(
-                "When the wait outlasts the default retries, the application gets an error for each message that"
-                        + " fails. Of %d messages, that was %s. With their setting, they delivered all.",
-                runs.get(0).load().all(), DocsPart.list(failed));
     }
 }
