@@ -3,19 +3,9 @@ package io.tollgate.measure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.regex.Pattern;
 
 /** The pauses of a broker's collector, from the JVM's log. */
 final class GcLog {
-    private static final Pattern PAUSE = Pattern.compile("Pause .* ([0-9.]+)ms");
-
-    /** @param ms sorted */
-    record Pauses(double[] ms, int full) {
-        double quantile(double share) {
-            return ms[(int) Math.round(share * (ms.length - 1))];
-        }
-    }
-
     private final Path file;
     private int skipped;
 
@@ -32,14 +22,8 @@ final class GcLog {
         skipped = Files.readString(file).length();
     }
 
-    Pauses read() throws IOException {
+    long fullCollections() throws IOException {
         String text = Files.readString(file).substring(skipped);
-        double[] ms = PAUSE.matcher(text)
-                .results()
-                .mapToDouble(pause -> Double.parseDouble(pause.group(1)))
-                .sorted()
-                .toArray();
-        long full = text.lines().filter(line -> line.contains("Pause Full")).count();
-        return new Pauses(ms, (int) full);
+        return text.lines().filter(line -> line.contains("Pause Full")).count();
     }
 }

@@ -65,7 +65,7 @@ class HeapDay {
             Took roll = guarded.medianRoll(TOPIC);
             Probed.assertNothingLost(broker);
 
-            String table = DocsPart.show(List.of(
+            DocsPart.show(List.of(
                     List.of(format("%d MiB of heap", HEAP_MB), Probed.BASELINE, "with the store", "aim"),
                     List.of(
                             "producers, with none refused or forgotten",
@@ -77,14 +77,18 @@ class HeapDay {
                             format("%.0f", ofBaseline.longestWaitMs()),
                             format("%.0f", flooded.longestWaitMs()),
                             "50")));
-            String text = DocsPart.wrap(format(
+            String kept = format(
+                    "A broker with %d MiB of heap kept %,d producers, and refused none."
+                            + " The other writer waited at most %.0f ms. ",
+                    HEAP_MB, flooded.kept(), flooded.longestWaitMs());
+            String text = format(
                     "The live heap was %.0f MiB, and the store took %,.0f MiB of disk. The broker recognised all of %,d"
                             + " retries after the flood, after `kill -9` and after a clean restart. Those starts took"
                             + " %.0f and %.0f s. A roll with all entries then took %,.0f ms, and %,.0f ms of CPU time.",
-                    liveMb, storeMb, RETRIES, recoveryS, startS, roll.ms(), roll.cpuMs()));
+                    liveMb, storeMb, RETRIES, recoveryS, startS, roll.ms(), roll.cpuMs());
             ClientRun.tell("%s", text);
             if (PRODUCERS == DAY) {
-                PART.write(table + "\n" + text);
+                PART.write(DocsPart.wrap(kept + text));
             }
         }
     }

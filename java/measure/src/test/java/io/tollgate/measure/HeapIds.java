@@ -106,16 +106,16 @@ class HeapIds {
         List<Double> loads = loadUs.stream()
                 .map(times -> times.stream().sorted().toList().get(LOADS / 2))
                 .toList();
-        new DocsPart("docs/measurements.md", "test-heap-ids TEST=cpu")
-                .writeTable(List.of(
-                        List.of("CPU time for each ID, \u00b5s", "stock", "guarded", "ratio", "aim"),
-                        row(
-                                "a transaction",
-                                transactionUs[0],
-                                transactionUs[1],
-                                Ratio.of(ratios).median(),
-                                "1.1"),
-                        row("a coordinator's load", loads.get(0), loads.get(1), loads.get(1) / loads.get(0), "1.3")));
+        double transaction = Ratio.of(ratios).median();
+        double load = loads.get(1) / loads.get(0);
+        DocsPart.show(List.of(
+                List.of("CPU time for each ID, \u00b5s", "stock", "guarded", "ratio", "aim"),
+                row("a transaction", transactionUs[0], transactionUs[1], transaction, "1.1"),
+                row("a coordinator's load", loads.get(0), loads.get(1), load, "1.3")));
+        String text = format(
+                "A transaction takes %.2f times the stock broker's CPU time, and a coordinator's load %.2f times.",
+                transaction, load);
+        new DocsPart("docs/measurements.md", "test-heap-ids TEST=cpu").writeParagraph(text);
     }
 
     private static double turnUs(BrokerProcess broker, Checkpoints job) throws Exception {

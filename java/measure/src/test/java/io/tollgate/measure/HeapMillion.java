@@ -23,7 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
  * guarded broker run in turn, and each round starts both from the files that the stock one wrote.
  */
 class HeapMillion {
-    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapMillion");
     private static final String TOPIC = "large";
     private static final int ROUNDS = 3;
     private static final int REPEATS = 3;
@@ -85,7 +84,7 @@ class HeapMillion {
                 guarded.stop();
             }
         }
-        PART.writeTable(table(ofStock, ofGuarded));
+        DocsPart.show(table(ofStock, ofGuarded));
         List<Work> slower = Stream.of(Work.values())
                 .filter(work -> ofGuarded.median(work, Took::cpuMs) > ofStock.median(work, Took::cpuMs))
                 .toList();

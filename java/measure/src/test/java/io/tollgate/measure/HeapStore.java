@@ -15,10 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
-import java.util.TreeMap;
 import javax.management.AttributeNotFoundException;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Times are only reported, beside their aims.
  */
 class HeapStore {
-    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapStore");
     private static final List<String> HEAD = List.of("", Probed.BASELINE, "with the store", "ratio", "aim");
     private static final boolean IS_QUICK = Boolean.getBoolean("tollgate.quick");
     private static final int SIZE_DIVISOR = IS_QUICK ? 4 : 1;
@@ -47,14 +43,6 @@ class HeapStore {
     private static final int SAMPLE = 1_000;
     private static final double MOST_GROWTH = 25;
     private static final int MOST_FILES_FOR_PARTITION = 2;
-
-    private enum Section {
-        COSTS,
-        GROWTH,
-        FILES
-    }
-
-    private static final Map<Section, List<List<String>>> ROWS = new TreeMap<>();
 
     /** A broker and the flood of one of its topics. */
     private record Side(Probed probed, DayFlood flood) implements AutoCloseable {
@@ -92,13 +80,6 @@ class HeapStore {
     @TempDir
     Path directory;
 
-    @AfterAll
-    static void writePage() throws Exception {
-        if (!IS_QUICK && ROWS.size() == Section.values().length) {
-            PART.writeTable(table(ROWS.values().stream().flatMap(List::stream).toList()));
-        }
-    }
-
     @Test
     void a_new_producer_and_a_retry() throws Exception {
         int appended = 6 * MILLION / SIZE_DIVISOR;
@@ -129,7 +110,7 @@ class HeapStore {
                 assertEquals(side.flood.sent(), side.broker().producerIdCount());
                 Probed.assertNothingLost(side.broker());
             }
-            report(Section.COSTS, List.of(append, send, retry));
+            report(List.of(append, send, retry));
         }
     }
 
@@ -176,7 +157,7 @@ class HeapStore {
                 bytesRatios.add(now.bytesRatio());
             }
         }
-        report(Section.GROWTH, rows);
+        report(rows);
         assertTrue(bytesRatios.stream().allMatch(ratio -> ratio <= MOST_GROWTH), "bytes written: " + bytesRatios);
     }
 
@@ -262,7 +243,7 @@ class HeapStore {
             now = (double) (most - withoutLeak) / partitions;
         }
         String what = format("%,d partitions: further open files for each", partitions);
-        report(Section.FILES, List.of(row(what, before, now, Integer.toString(MOST_FILES_FOR_PARTITION))));
+        report(List.of(row(what, before, now, Integer.toString(MOST_FILES_FOR_PARTITION))));
         assertTrue(now <= MOST_FILES_FOR_PARTITION, "further open files for each partition: " + now);
     }
 
@@ -311,14 +292,9 @@ class HeapStore {
         return List.of(what, format("%.1f", before), format("%.1f", now), "-", aim);
     }
 
-    private static void report(Section section, List<List<String>> rows) {
-        DocsPart.show(table(rows));
-        ROWS.put(section, rows);
-    }
-
-    private static List<List<String>> table(List<List<String>> rows) {
+    private static void report(List<List<String>> rows) {
         List<List<String>> table = new ArrayList<>(List.of(HEAD));
         table.addAll(rows);
-        return table;
+        DocsPart.show(table);
     }
 }

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.BatchSender;
+import io.tollgate.it.client.ClientRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,7 +15,6 @@ import org.junit.jupiter.api.Test;
 
 /** Measures the processor time of the thread that keeps the heap's budget, below that budget. */
 class HeapThread {
-    private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapThread");
     private static final int TOPICS = 8;
     private static final int PARTITIONS = 500;
     private static final int PRODUCERS = 10;
@@ -54,10 +54,10 @@ class HeapThread {
             assertEquals(0, Guarded.total(broker, "HeapStep"));
             double perCent = 100.0 * threadNanos / elapsedNanos;
             double restPerCent = 100.0 * (brokerNanos - threadNanos) / elapsedNanos;
-            PART.writeParagraph(DocsPart.format(
+            ClientRun.tell(
                     "The thread `tollgate-heap` takes %.3f %% of a core. The rest of the broker takes %.1f %%"
                             + " without requests.",
-                    perCent, restPerCent));
+                    perCent, restPerCent);
             assertTrue(perCent < LARGEST_SHARE * restPerCent, perCent + " % of a core, beside " + restPerCent);
         }
     }

@@ -20,7 +20,7 @@ import javax.management.openmbean.CompositeData;
 import org.junit.jupiter.api.Test;
 
 /**
- * Measures what the agent adds to a broker's start and to its memory, and writes the table in
+ * Measures what the agent adds to a broker's start and to its memory, and writes that into
  * docs/measurements.md. Stock and guarded brokers start in turn, one at a time.
  */
 class StartCost {
@@ -28,6 +28,8 @@ class StartCost {
     private static final int ROUNDS = Integer.getInteger("tollgate.cost.rounds", 5);
     private static final double MIB = 1 << 20;
     private static final String HEAP = "live heap without byte arrays, MiB";
+    private static final String START = "start, s";
+    private static final String RESIDENT = "resident, MiB";
 
     @Test
     void the_agent_keeps_little_on_the_heap() throws Exception {
@@ -39,7 +41,14 @@ class StartCost {
             measure(BrokerProcess.builder("start-stock"), stock);
             measure(Guarded.broker("start-guarded").property(Guarded.RATE, "1000"), guarded);
         }
-        PART.writeTable(table(stock, guarded));
+        DocsPart.show(table(stock, guarded));
+        PART.writeParagraph(DocsPart.format(
+                "A stock broker starts in %.1f s, and has %.1f MiB of resident memory."
+                        + " A guarded one takes %.1f s and %.1f MiB.",
+                median(stock.get(START)),
+                median(stock.get(RESIDENT)),
+                median(guarded.get(START)),
+                median(guarded.get(RESIDENT))));
         assertTrue(Collections.min(guarded.get(HEAP)) - Collections.min(stock.get(HEAP)) < 5);
     }
 
@@ -60,7 +69,7 @@ class StartCost {
                 results.computeIfAbsent(what, first -> new ArrayList<>()).add(value);
         long start = System.nanoTime();
         try (BrokerProcess broker = builder.asInProduction().start()) {
-            add.accept("start, s", (System.nanoTime() - start) / 1e9);
+            add.accept(START, (System.nanoTime() - start) / 1e9);
             try (Jmx jmx = broker.openJmx()) {
                 add.accept(
                         "its CPU time, s",
@@ -70,9 +79,13 @@ class StartCost {
                 add.accept("classes and code, MiB", (Long) code.get("used") / MIB);
                 Path status = Path.of("/proc/" + jmx.attribute("java.lang:type=Runtime", "Pid") + "/status");
                 String residentKib = Files.readString(status).replaceFirst("(?s).*VmRSS:\\s*(\\d+).*", "$1");
-                add.accept("resident, MiB", Long.parseLong(residentKib) / 1024.0);
+                add.accept(RESIDENT, Long.parseLong(residentKib) / 1024.0);
             }
         }
+    }
+
+    private static double median(List<Double> values) {
+        return values.stream().sorted().toList().get(ROUNDS / 2);
     }
 
     /** The median, the lowest and the highest. */
