@@ -27,7 +27,7 @@ class UserRoomTest {
 
     @ParameterizedTest
     @CsvSource({"address, token-bucket", "address, windowed", "none, token-bucket", "none, windowed"})
-    void the_warning_and_the_docs_say_how_many_users_get_a_quota(String source, String limiter) throws Exception {
+    void the_warning_says_how_many_users_get_a_quota(String source, String limiter) throws Exception {
         properties.put(Setting.SOURCE.key, source);
         properties.put(Setting.LIMITER.key, limiter);
         assertEquals("", logged(), "the default memory holds the default number of users");
@@ -36,14 +36,17 @@ class UserRoomTest {
         int users = usersWithQuota(0);
         // The last user may have room for itself, and none for its addresses.
         assertEquals(users, Integer.parseInt(warning().group(1)), 1);
-        String row = String.format(
+    }
+
+    @Test
+    void the_docs_say_how_many_users_the_default_memory_holds() throws Exception {
+        properties.put(Setting.MAX_USERS.key, "100000");
+        String text = String.format(
                 Locale.ROOT,
-                "| %s | %s | %.1f kB | %,d |",
-                source,
-                limiter,
+                "takes %.1f kB, and the memory holds %,d users",
                 UserRoom.bytesOfUser(Settings.read(properties)) / 1000.0,
-                users / 100 * 100);
-        assertTrue(Files.readString(Path.of("../../docs/settings.md")).contains(row), row);
+                usersWithQuota(0) / 100 * 100);
+        assertTrue(Files.readString(Path.of("../../docs/settings.md")).contains(text), text);
     }
 
     @Test
