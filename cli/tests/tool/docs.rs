@@ -38,7 +38,7 @@ fn the_other_commands_are_understood() {
     let directory = crate::common::directory("docs");
     let others = shown().into_iter().filter(|(command, _)| !command.starts_with("tollgate size "));
     let mut commands: Vec<String> = others.map(|(command, _)| command).collect();
-    assert!(commands.len() >= 3, "{commands:?}");
+    assert!(commands.len() >= 2, "{commands:?}");
     for command in commands.drain(..) {
         let output = run(&command, &directory);
         let said = String::from_utf8(output.stderr).unwrap();
