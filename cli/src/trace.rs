@@ -40,7 +40,6 @@ const SHAPE: Shape = Shape {
     is_handwritten: false,
     rule: "must name the columns time_ms, principal and producer_id, or the trace must be JSON such as \
            {\"time_ms\":0,\"principal\":\"alice\",\"producer_id\":7}",
-    piped: "tollgate replay -",
 };
 
 /// One use of a producer ID.
@@ -96,7 +95,7 @@ impl TraceReader {
 
     /// What may have been misunderstood.
     pub fn notes(&self) -> Vec<String> {
-        self.table.note().into_iter().chain(self.names.note()).collect()
+        self.names.note().into_iter().collect()
     }
 
     fn event(&mut self) -> Result<Option<Event>, TraceError> {
@@ -292,7 +291,7 @@ mod tests {
     fn an_error_says_what_a_trace_looks_like() {
         let refused = |text: &[u8]| read(text).err().unwrap();
         assert!(refused(b"1,alice,7\n").contains("must name the columns time_ms, principal and producer_id"));
-        assert_eq!(refused(b"\x1f\x8b123"), "trace is compressed: use gzip -dc FILE | tollgate replay -");
+        assert!(refused(b"\x1f\x8b123").starts_with("trace: line 1 is not text in UTF-8: decompress"));
         assert_eq!(rows(""), []);
     }
 }

@@ -8,7 +8,7 @@ use serde_json::{Deserializer, Map, Value};
 
 use super::lines::{Lines, is_remark};
 use super::value::{quoted, trim};
-use super::{Fault, MOST_ROW_BYTES, Row, Shape};
+use super::{Fault, MOST_ROW_BYTES, NOT_TEXT, Row, Shape};
 
 type Object = Map<String, Value>;
 
@@ -113,7 +113,7 @@ fn next_in_stream(lines: &mut Lines, row: &mut Row, is_in_array: &mut bool) -> R
 fn cause(error: &serde_json::Error) -> String {
     let text = error.to_string();
     let cause = text.rsplit_once(" at line ").map_or(&text[..], |(cause, _)| cause);
-    format!("{:.100}", cause.replace("invalid unicode code point", "it is not UTF-8"))
+    format!("{:.100}", cause.replace("invalid unicode code point", &format!("it {NOT_TEXT}")))
 }
 
 /// Counts the lines that the parser reads.

@@ -1,19 +1,16 @@
 //! Lines of limited length, with a look at the next ones.
 
 use std::collections::VecDeque;
-use std::io::{self, BufRead, Read};
-
-use encoding_rs::WINDOWS_1252;
+use std::io::{BufRead, Read};
 
 use super::input::Text;
-use super::{Fault, MOST_ROW_BYTES};
+use super::{Fault, MOST_ROW_BYTES, NOT_TEXT};
 
 pub struct Lines {
     /// What follows the lines that were read or peeked at.
     pub text: Text,
     /// The number of lines that were read.
     pub number: u64,
-    pub first_not_utf8: Option<u64>,
     ahead: VecDeque<String>,
     /// The rest of a long line is still to be skipped.
     is_cut: bool,
@@ -21,7 +18,7 @@ pub struct Lines {
 
 impl Lines {
     pub fn new(text: Text) -> Self {
-        Self { text, number: 0, first_not_utf8: None, ahead: VecDeque::new(), is_cut: false }
+        Self { text, number: 0, ahead: VecDeque::new(), is_cut: false }
     }
 
     /// Reads the next line without its end. Returns false if there is none.
@@ -39,7 +36,7 @@ impl Lines {
     }
 
     /// The next line for 0, the one after it for 1. It does not look past a line that is too long.
-    pub fn peek(&mut self, index: usize) -> io::Result<Option<&str>> {
+    pub fn peek(&mut self, index: usize) -> Result<Option<&str>, Fault> {
         let mut line = String::new();
         while self.ahead.len() <= index && !self.is_cut && self.fetch(&mut line)? {
             self.ahead.push_back(std::mem::take(&mut line));
@@ -47,7 +44,7 @@ impl Lines {
         Ok(self.ahead.get(index).map(String::as_str))
     }
 
-    fn fetch(&mut self, line: &mut String) -> io::Result<bool> {
+    fn fetch(&mut self, line: &mut String) -> Result<bool, Fault> {
         if self.is_cut {
             self.text.skip_until(b'\n')?;
         }
@@ -56,10 +53,16 @@ impl Lines {
         let read = self.text.by_ref().take(MOST_ROW_BYTES as u64 + 1).read_until(b'\n', &mut bytes)?;
         bytes.pop_if(|last| *last == b'\n');
         self.is_cut = bytes.len() > MOST_ROW_BYTES;
-        *line = String::from_utf8(bytes).unwrap_or_else(|other| {
-            self.first_not_utf8.get_or_insert(self.number + self.ahead.len() as u64 + 1);
-            WINDOWS_1252.decode_without_bom_handling(other.as_bytes()).0.into_owned()
-        });
+        *line = match String::from_utf8(bytes) {
+            // UTF-16 without a byte order mark can be valid UTF-8, but is full of zeros.
+            Ok(text) if !text.contains('\0') => text,
+            // The limit has cut a character in two.
+            Err(other) if self.is_cut && other.utf8_error().error_len().is_none() => other.into_utf8_lossy(),
+            _ => {
+                let number = self.number + self.ahead.len() as u64 + 1;
+                return Err(Fault::Table(format!("line {number} {NOT_TEXT}")));
+            }
+        };
         Ok(read > 0)
     }
 }

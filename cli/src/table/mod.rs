@@ -23,6 +23,8 @@ use value::quoted;
 
 /// Longer rows are refused, so that a damaged table cannot fill the memory.
 const MOST_ROW_BYTES: usize = 64 << 10;
+/// What a message says of a workbook, a compressed file, or text in another encoding.
+const NOT_TEXT: &str = "is not text in UTF-8: decompress the file, or save it as CSV in UTF-8";
 
 /// The columns that a caller wants.
 pub struct Shape {
@@ -34,8 +36,6 @@ pub struct Shape {
     pub is_handwritten: bool,
     /// For messages: "must ...".
     pub rule: &'static str,
-    /// For messages: the command that reads such a table from a pipe.
-    pub piped: &'static str,
 }
 
 impl Shape {
@@ -140,7 +140,8 @@ pub struct TableReader {
 impl TableReader {
     pub fn new(source: Box<dyn Read>, name: &str, shape: &'static Shape) -> Result<Self, String> {
         let bytes_read = Rc::default();
-        let (text, start) = input::open(source, name, shape, Rc::clone(&bytes_read))?;
+        let (text, start) =
+            input::open(source, Rc::clone(&bytes_read)).map_err(|e| format!("can't read {name}: {e}"))?;
         let mut lines = Lines::new(text);
         let form = match Json::detect(&start) {
             Some(json) => Form::Json(json),
@@ -185,13 +186,5 @@ impl TableReader {
 
     pub fn bytes_read(&self) -> u64 {
         self.bytes_read.get()
-    }
-
-    /// Says so if the encoding had to be guessed.
-    pub fn note(&self) -> Option<String> {
-        let line = self.lines.first_not_utf8?;
-        Some(format!(
-            "Line {line} is not UTF-8. Such lines were read as Windows-1252: if names look wrong, save the file as UTF-8."
-        ))
     }
 }

@@ -105,7 +105,6 @@ fn a_message_names_the_line_the_value_and_the_cause() {
             &format!("[\n{object},\n{{time}}]"),
             "t: can't read the JSON object that begins in line 3: key must be a string",
         ),
-        ("PK\u{3}\u{4}", "t is a workbook"),
     ] {
         let message = message(open(text));
         assert!(message.starts_with(expected), "{message}");
@@ -124,13 +123,33 @@ fn an_endless_row_is_refused() {
 }
 
 #[test]
-fn similar_names_and_a_guessed_encoding_are_noted() {
+fn what_is_not_text_gets_an_error_with_the_line_and_the_cure() {
+    let utf16 = |to_bytes: fn(u16) -> [u8; 2]| HEADER.encode_utf16().flat_map(to_bytes).collect();
+    for (bytes, line) in [
+        (b"PK\x03\x04\x14\0".to_vec(), 1),
+        (utf16(u16::to_le_bytes), 1),
+        (utf16(u16::to_be_bytes), 1),
+        ([HEADER.as_bytes(), b"1,a,1\n1,zo\xeb,2"].concat(), 3),
+        (b"\n{\"time\":1,\"user\":\"zo\xeb\",\"producer_id\":1}".to_vec(), 2),
+        (b"[\n\n{\"time\":1,\"user\":\"zo\xeb\",\"producer_id\":1}]".to_vec(), 3),
+    ] {
+        let message = message(open(bytes));
+        assert!(message.contains(&format!("line {line}")), "{message}");
+        assert!(message.ends_with("save it as CSV in UTF-8"), "{message}");
+    }
+}
+
+#[test]
+fn a_long_line_is_called_long_even_if_the_limit_cuts_a_character() {
+    let message = message(open([HEADER, &"\u{eb}".repeat(40_000)].concat()));
+    assert_eq!(message, "t, line 2: is longer than 65536 bytes");
+}
+
+#[test]
+fn similar_names_are_noted() {
     let text = format!("{HEADER}1,zo\u{eb},1\n1,zoe\u{308},2\n\u{feff}{HEADER}1,Zo\u{eb},3\n");
-    let mut reader = open([text.as_bytes(), b"1,zo\xeb,4"].concat()).unwrap();
-    assert_eq!(reader.by_ref().map(|event| event.unwrap().principal).collect::<Vec<_>>(), [0, 0, 1, 0]);
+    let mut reader = open(text).unwrap();
+    assert_eq!(reader.by_ref().map(|event| event.unwrap().principal).collect::<Vec<_>>(), [0, 0, 1]);
     let notes = reader.notes();
-    assert!(
-        notes[0].starts_with("Line 6 is not UTF-8") && notes[1].contains("in line 5 look alike"),
-        "{notes:?}"
-    );
+    assert!(notes[0].contains("in line 5 look alike"), "{notes:?}");
 }

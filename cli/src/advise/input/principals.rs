@@ -14,7 +14,6 @@ const SHAPE: Shape = Shape {
     needed: 2,
     is_handwritten: true,
     rule: "must be a topic and a user, such as orders,alice; a topic may end in *",
-    piped: "tollgate advise LOG_DIR --principals /dev/stdin",
 };
 const MOST_RULES: usize = 100_000;
 /// The longest name of a topic in Kafka.
@@ -72,7 +71,7 @@ impl Principals {
             rules.push(Rule { pattern, principal, may_be_title: table.row.is_above_header });
         }
         let empty = rules.is_empty().then(|| "It lists no topic, so it is not used.".to_owned());
-        for note in [table.note(), names.note(), empty].into_iter().flatten() {
+        for note in [names.note(), empty].into_iter().flatten() {
             eprintln!("tollgate: {name}: {note}");
         }
         Ok(Self::Listed(rules, names.all))

@@ -31,7 +31,7 @@ pub fn any_form() -> impl Strategy<Value = Form> {
     ];
     (
         select(&[",", ",", ";", "\t", "|", "lines", "indented", "array", "indented array"]),
-        select(&["utf-8", "utf-8 marked", "le", "le marked", "be marked", "1252"]),
+        select(&["utf-8", "utf-8 marked", "le marked", "be marked"]),
         select(&["\n", "\r\n", "\r", "\r\r\n"]),
         select(&["", ".0", ",00"]),
         0..5usize,
@@ -74,7 +74,6 @@ impl Form {
         match self.encoding.trim_end_matches(" marked") {
             "le" => text.encode_utf16().flat_map(u16::to_le_bytes).collect(),
             "be" => text.encode_utf16().flat_map(u16::to_be_bytes).collect(),
-            "1252" if is_csv => text.chars().map(|c| u8::try_from(c).unwrap()).collect(),
             _ => text.into_bytes(),
         }
     }
