@@ -50,7 +50,9 @@ fn server_properties_names_the_directories_and_the_expiration_however_it_was_sav
     let untidy =
         "#log.dirs=b\r\nlog.dir=b\r\n log.dirs = a, \\\r\n  d\\u00e9 \r\nproducer.id.expiration.ms: 60000 ";
     let utf16 = format!("\u{feff}{clean}").encode_utf16().flat_map(u16::to_le_bytes).collect();
-    for bytes in [clean.into(), untidy.into(), format!("\u{feff}{clean}").into_bytes(), utf16] {
+    // Without a byte order mark, the file is Latin-1, as it is for Kafka.
+    let latin1 = clean.chars().map(|c| u8::try_from(c).unwrap()).collect();
+    for bytes in [latin1, untidy.into(), format!("\u{feff}{clean}").into_bytes(), utf16] {
         fs::write(home.join("server.properties"), &bytes).unwrap();
         assert_eq!(used(&home, &["server.properties"]), json!([["a", "d\u{e9}"], 60_000]), "{bytes:?}");
     }

@@ -4,8 +4,6 @@ use std::collections::HashMap;
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 
-use encoding_rs::mem::{encode_latin1_lossy, is_str_latin1};
-
 use crate::properties::{Properties, Property};
 use crate::table::value::quoted;
 
@@ -72,7 +70,7 @@ impl ServerProperties {
         let cleaner_bytes = number(CLEANER_BUFFER, 0..=MOST_LONG)?;
         let has_cleaner = !text(CLEANER).eq_ignore_ascii_case("false");
         Ok(Self {
-            directories: split_list(list).map(directory).collect(),
+            directories: split_list(list).map(PathBuf::from).collect(),
             expiration_ms: number(EXPIRATION, 1..=MOST_INT)?,
             recovery_threads: number(RECOVERY_THREADS, 1..=MOST_INT)?,
             cleaner_bytes: if has_cleaner { cleaner_bytes } else { Some(0) },
@@ -115,12 +113,4 @@ fn budget_off(by_key: &HashMap<String, Property>) -> Option<String> {
 /// The parts of a value such as that of log.dirs.
 pub fn split_list(list: &str) -> impl Iterator<Item = &str> {
     list.split(',').map(str::trim).filter(|part| !part.is_empty())
-}
-
-/// Kafka reads the file as Latin-1. If there is no such directory, the name may be meant as UTF-8.
-fn directory(name: &str) -> PathBuf {
-    if Path::new(name).exists() || !is_str_latin1(name) {
-        return name.into();
-    }
-    str::from_utf8(&encode_latin1_lossy(name)).unwrap_or(name).into()
 }
