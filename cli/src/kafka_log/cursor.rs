@@ -1,5 +1,9 @@
 //! Takes the fields of Kafka's formats from bytes in memory. `None` means that they do not fit.
 
+use std::iter;
+
+use super::varint;
+
 pub(super) struct Cursor<'a>(pub &'a [u8]);
 
 impl<'a> Cursor<'a> {
@@ -23,22 +27,11 @@ impl<'a> Cursor<'a> {
         self.array().map(i64::from_be_bytes)
     }
 
-    /// Seven bits in each byte, the lowest first.
     pub fn unsigned_varint(&mut self) -> Option<u64> {
-        let mut value = 0;
-        for shift in (0..u64::BITS).step_by(7) {
-            let [byte] = self.array()?;
-            value |= u64::from(byte & 0x7f) << shift;
-            if byte < 0x80 {
-                return Some(value);
-            }
-        }
-        None
+        varint::unsigned(&mut iter::from_fn(|| self.0.split_off_first().copied()))
     }
 
-    /// The lowest bit is the sign (zigzag).
     pub fn varint(&mut self) -> Option<i64> {
-        let value = self.unsigned_varint()?;
-        Some((value >> 1).cast_signed() ^ -(value & 1).cast_signed())
+        varint::signed(&mut iter::from_fn(|| self.0.split_off_first().copied()))
     }
 }

@@ -21,6 +21,7 @@ mod segment;
 mod source;
 mod swap;
 pub mod transaction_log;
+mod varint;
 
 pub use batch::{BatchHeader, HEADER_BYTES};
 pub use directory::{LogDirectory, PartitionFiles};

@@ -4,6 +4,7 @@
 //! difference from the one before it in the block. All sums wrap around.
 
 use crate::kafka_log::producer_snapshot::ProducerEntry;
+use crate::kafka_log::varint;
 
 const MOST_ENTRIES: usize = 128;
 const MOST_BATCHES_IN_VERSION_1: u8 = 5;
@@ -96,20 +97,11 @@ impl<I: Iterator<Item = u8>> Reader<I> {
     }
 
     fn signed(&mut self) -> Option<i64> {
-        let zigzag = self.unsigned()?;
-        Some((zigzag >> 1).cast_signed() ^ -(zigzag & 1).cast_signed())
+        varint::signed(&mut self.rest)
     }
 
     fn unsigned(&mut self) -> Option<u64> {
-        let mut value = 0;
-        for shift in (0..u64::BITS).step_by(7) {
-            let byte = self.byte()?;
-            value |= u64::from(byte & 0x7f) << shift;
-            if byte & 0x80 == 0 {
-                return Some(value);
-            }
-        }
-        None
+        varint::unsigned(&mut self.rest)
     }
 
     fn byte(&mut self) -> Option<u8> {
