@@ -123,9 +123,12 @@ pub(crate) fn save<B: AsRef<[u8]>>(path: &Path, snapshot: impl FnOnce() -> io::R
 
 /// Whether the storage lacks the call, as opposed to having failed in it.
 fn is_unsupported(error: &io::Error) -> bool {
-    // On macOS, this differs from the EOPNOTSUPP that std knows.
+    // On macOS, ENOTSUP differs from the EOPNOTSUPP that std knows. And a sync is an fcntl there,
+    // which some storage answers with ENOTTY.
     #[cfg(unix)]
-    if rustix::io::Errno::from_io_error(error) == Some(rustix::io::Errno::NOTSUP) {
+    if let Some(rustix::io::Errno::NOTSUP | rustix::io::Errno::NOTTY) =
+        rustix::io::Errno::from_io_error(error)
+    {
         return true;
     }
     #[cfg(windows)]

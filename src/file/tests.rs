@@ -199,7 +199,7 @@ fn a_save_spares_a_locked_file_and_for_an_hour_a_second_one() {
 #[test]
 fn a_save_does_without_the_calls_that_the_storage_lacks() {
     let calls = ["read link", "resolve", "list", "lock", "remove", "sync", "sync folder"];
-    let answers = [Errno::NOSYS, Errno::NOTSUP, Errno::OPNOTSUPP, Errno::INVAL];
+    let answers = [Errno::NOSYS, Errno::NOTSUP, Errno::OPNOTSUPP, Errno::INVAL, Errno::NOTTY];
     let lacking = calls.into_iter().flat_map(|call| answers.map(|answer| (call, answer)));
     let forbidden = ["resolve", "list", "sync folder"].map(|call| (call, Errno::ACCESS));
     for (call, answer) in lacking.chain(forbidden) {
