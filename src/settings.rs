@@ -1,7 +1,7 @@
 //! What the builders of the filter and the limiter share.
 
-use crate::ConfigError;
 use crate::config::{MAX_WINDOW_MS, MIN_WINDOW_MS};
+use crate::error::ConfigError;
 use std::io;
 use std::time::Duration;
 

@@ -12,33 +12,12 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms).
 
-use super::principal::{NO_KEY_LIMIT, PrincipalId, PrincipalValue};
+use super::principal::{NO_KEY_LIMIT, OwnLimits, PrincipalId, PrincipalValue};
 use super::{Engine, Name, Principal};
 use crate::ring::Window;
 use crate::sync::Ordering::{AcqRel, Acquire, Relaxed};
 use crate::sync::{Arc, AtomicU32, AtomicU64, Swap};
 use crate::{config::Config, error::ConfigError, quota::Quota};
-
-/// The limits that were set for one principal. A field that is `None` means that the default
-/// applies.
-#[derive(Clone, Copy, Default, PartialEq)]
-pub(crate) struct OwnLimits {
-    /// The principal's own quota. `Some(None)` means no quota, even if there is a default.
-    pub(crate) quota: Option<Option<Quota>>,
-    pub(crate) key_limit: Option<u64>,
-}
-
-impl OwnLimits {
-    /// Returns `true` if any limit is set.
-    pub(crate) fn any(self) -> bool {
-        self != Self::default()
-    }
-
-    /// Returns these limits, with those of `other` where none is set.
-    fn or(self, other: Self) -> Self {
-        Self { quota: self.quota.or(other.quota), key_limit: self.key_limit.or(other.key_limit) }
-    }
-}
 
 /// An engine's default limits, and the number of principals that have their own.
 pub(super) struct Limits {

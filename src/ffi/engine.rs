@@ -2,8 +2,7 @@
 
 use super::boundary::{borrow, borrow_slice, call_or, catch_panic, drop_raw};
 use super::config::tollgate_config;
-use super::packed::KIND_FAULT;
-use super::principals::tollgate_principal;
+use super::packed::{KIND_FAULT, tollgate_kind};
 use super::status::{attempt, tollgate_status};
 use crate::{Engine, Principal, Refusal};
 use std::os::raw::{c_char, c_void};
@@ -16,23 +15,10 @@ const _: () = assert!(TOLLGATE_MAX_TIME_MS == Engine::MAX_TIME_MS);
 /// An engine. Any number of threads may use it at once.
 pub struct tollgate_engine(pub(super) Engine);
 
-/// What was decided: the low byte of a packed decision. tollgate_decision_kind reads it. Numbers
-/// are never reused.
-#[repr(u8)]
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum tollgate_kind {
-    /// The ID was seen within the window. Let it pass.
-    Known = 0,
-    /// The ID is new. The quota was charged, and the ID is remembered from now on. Let it pass.
-    Admitted = 1,
-    /// Refuse the ID, most often because it is new and a limit is reached. Nothing was charged or
-    /// remembered. tollgate_refusal tells the reason.
-    Throttled = 2,
-    /// The ID is new, and nothing was changed. Only tollgate_touch answers this.
-    New = 4,
-    /// A pointer is NULL, or the engine failed inside. Let the ID pass, and count the fault.
-    Fault = 255,
-}
+/// An owner of keys and limits, such as a user. Keep it for as long as you like, and share it
+/// between threads. If the engine has dropped the idle principal, its next key brings it back. It
+/// may outlive its engine. In another engine, such as a restored one, it stands for the same name.
+pub struct tollgate_principal(pub(super) Principal);
 
 /// Why a key is refused. tollgate_refusal returns it. Numbers are never reused.
 #[repr(u8)]

@@ -1,9 +1,8 @@
 //! Decides about many keys in one call.
 
 use super::boundary::{borrow, borrow_output_slice, borrow_slice, is_valid_length};
-use super::engine::tollgate_engine;
+use super::engine::{tollgate_engine, tollgate_principal};
 use super::packed::KIND_FAULT;
-use super::principals::tollgate_principal;
 use super::status::{attempt, tollgate_status};
 use crate::{Decision, Engine, Principal};
 use std::mem::MaybeUninit;

@@ -12,7 +12,7 @@
 #![allow(non_camel_case_types, reason = "types have their C names")]
 #![allow(
     clippy::missing_safety_doc,
-    reason = "the rules for callers are the same for all functions and stand at the head of the header"
+    reason = "the rules for callers are the same for all functions and stand at the top of the header"
 )]
 
 mod bloom_filter;
@@ -49,8 +49,8 @@ mod windowed;
 pub mod exported {
     pub use super::{
         bloom_filter::*, bloom_filter_snapshot::*, clock::*, config::*, dispatch::*, engine::*, gcra::*,
-        key::*, limiter::*, limiter_config::*, limiter_snapshot::*, many::*, many_keys::*, principals::*,
-        quota::*, size::*, snapshot::*, stats::*, status::*, tenant_limits::*, tenant_usage::*,
-        token_bucket::*, windowed::*,
+        key::*, limiter::*, limiter_config::*, limiter_snapshot::*, many::*, many_keys::*, packed::*,
+        principals::*, quota::*, size::*, snapshot::*, stats::*, status::*, tenant_limits::*,
+        tenant_usage::*, token_bucket::*, windowed::*,
     };
 }

@@ -3,15 +3,9 @@
 use super::boundary::{
     borrow, borrow_output_slice, borrow_str, catch_panic, drop_raw, into_raw, write_c_str, write_output,
 };
-use super::engine::tollgate_engine;
+use super::engine::{tollgate_engine, tollgate_principal};
 use super::status::{attempt, attempt_at, tollgate_status};
-use crate::Principal;
 use std::os::raw::c_char;
-
-/// An owner of keys and limits, such as a user. Keep it for as long as you like, and share it
-/// between threads. If the engine has dropped the idle principal, its next key brings it back. It
-/// may outlive its engine. In another engine, such as a restored one, it stands for the same name.
-pub struct tollgate_principal(pub(super) Principal);
 
 /// Gets the principal with this name. Free it with tollgate_principal_free.
 ///

@@ -1,8 +1,7 @@
 //! Changes quotas and key limits while the engine runs. They hold from the next call on.
 
 use super::boundary::borrow_str;
-use super::engine::{ask, tollgate_engine};
-use super::principals::tollgate_principal;
+use super::engine::{ask, tollgate_engine, tollgate_principal};
 use super::status::{attempt, attempt_at, tollgate_status};
 use crate::{ConfigError, Engine, Quota};
 use std::os::raw::c_char;

@@ -6,8 +6,7 @@
 //! scripts/generate writes the comments on their fields, from src/stats.rs.
 
 use super::boundary::{borrow, write_output};
-use super::engine::tollgate_engine;
-use super::principals::tollgate_principal;
+use super::engine::{tollgate_engine, tollgate_principal};
 use super::quota::TOLLGATE_NO_KEY_LIMIT;
 use super::status::{attempt_at, tollgate_status};
 use crate::{Engine, Principal, Stats, Totals};

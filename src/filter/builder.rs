@@ -8,12 +8,14 @@
 use super::growth::FilterGrowth;
 use super::{LayeredBloomFilter, MAX_BYTES_BESIDE_LAYERS, Settings, saved};
 use crate::config::{MAX_MEMORY_BYTES, MIN_MEMORY_BYTES, check_false_positive_rate, secret_seed};
+use crate::error::ConfigError;
 use crate::error::within;
+use crate::file;
+use crate::memory;
 use crate::ring::Window;
 use crate::settings::{checked_ms, invalid_input};
 use crate::sync::Arc;
 use crate::time::source::Clock;
-use crate::{ConfigError, file, memory};
 use std::io;
 use std::path::Path;
 use std::time::Duration;

@@ -16,8 +16,8 @@
 use super::exact_keys::ExactKeys;
 use super::growth::Losses;
 use super::{LayeredBloomFilter, Settings, State};
-use crate::SnapshotError;
 use crate::ring::{Layer, Ring, SavedLayer};
+use crate::snapshot::SnapshotError;
 use crate::snapshot::{self, Head, Reader, Writer, out_of_memory};
 use std::error::Error;
 use std::io;

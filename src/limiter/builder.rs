@@ -4,12 +4,18 @@
 //! builder turns these settings into the engine's.
 
 use super::KeyLimiter;
+use crate::config::Config;
 use crate::config::{MAX_MEMORY_BYTES, MAX_PRINCIPALS, MIN_MEMORY_BYTES};
+use crate::engine::Engine;
+use crate::error::ConfigError;
 use crate::error::within;
+use crate::file;
+use crate::filter;
+use crate::quota::Quota;
 use crate::settings::{checked_ms, invalid_input};
+use crate::snapshot::{self, Restored};
 use crate::sync::Arc;
 use crate::time::{ClockKind, source::Clock};
-use crate::{Config, ConfigError, Engine, Quota, Restored, file, filter, snapshot};
 use std::io;
 use std::path::Path;
 use std::time::Duration;

@@ -9,8 +9,9 @@ use super::KeyLimiter;
 use super::builder::engine_key_limit;
 use super::tenant::NameBuffer;
 use crate::engine::OwnLimits;
+use crate::error::ConfigError;
 use crate::key::{Key, ToKey};
-use crate::{ConfigError, Quota};
+use crate::quota::Quota;
 
 /// A change to one tenant's limits or state. `Set` gives the tenant its own limit, where `None`
 /// means unlimited. `Clear` puts it back under the default. `Reset` removes its keys and refills

@@ -24,11 +24,14 @@ pub use builder::KeyLimiterBuilder;
 pub use refused::{Reason, Refused};
 pub use usage::TenantUsage;
 
+use crate::decision::Refusal;
+use crate::engine::Engine;
 use crate::engine::{Name, Outcome, OwnLimits};
+use crate::file;
 use crate::key::{Key, ToKey};
+use crate::snapshot::{self, Restored};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
 use crate::time::source::Clock;
-use crate::{Engine, Refusal, Restored, file, snapshot};
 use std::path::Path;
 use std::{fmt, io};
 use tenant::NameBuffer;

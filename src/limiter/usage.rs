@@ -4,9 +4,9 @@
 use super::KeyLimiter;
 use super::builder::UNREACHABLE_KEY_LIMIT;
 use super::tenant::{NameBuffer, tenant_of};
-use crate::Quota;
 use crate::engine::Usage;
 use crate::key::{Key, ToKey};
+use crate::quota::Quota;
 
 /// A tenant's active keys, limits and refusals, as [`KeyLimiter::usage`] returns them.
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -154,7 +154,7 @@ impl SharedBucket {
         self.wait(ahead, count, now).min(first.saturating_add(one_by_one))
     }
 
-    /// Returns the milliseconds until the rule at the head of this file gives a token to a source
+    /// Returns the milliseconds until the rule at the top of this file gives a token to a source
     /// that has recently added `count` keys, or 0 if it does so now. `ahead` other keys of that
     /// source take their tokens first.
     fn wait(&self, ahead: u32, count: f64, now: u64) -> u64 {

@@ -14,9 +14,8 @@
 //! all of a pause between two calls, but not all of it. Processors that promise an invariant
 //! counter do not do that, and no other processor's counter is used.
 
-use super::source::whole_ms;
 use super::ticks::{Counter, Ticks};
-use super::uptime::Uptime;
+use super::uptime::{Uptime, whole_ms};
 use crate::sync::{OnceLock, ProcessFlag};
 use std::cell::Cell;
 use std::time::Duration;

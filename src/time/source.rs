@@ -2,7 +2,8 @@
 //! user has supplied in its place.
 
 use super::cached::CachedClock;
-use super::{ClockKind, uptime::Uptime};
+use super::clock::ClockKind;
+use super::uptime::{Uptime, whole_ms};
 use crate::sync::Arc;
 use std::fmt;
 use std::time::{Duration, UNIX_EPOCH};
@@ -74,9 +75,4 @@ impl fmt::Debug for Clock {
 
 fn utc_ms() -> u64 {
     whole_ms(UNIX_EPOCH.elapsed().unwrap_or_default())
-}
-
-#[inline]
-pub(super) fn whole_ms(time: Duration) -> u64 {
-    time.as_secs().saturating_mul(1000).saturating_add(time.subsec_millis().into())
 }

@@ -8,6 +8,12 @@ pub(super) use std::time::Instant as Uptime;
 #[cfg(any(target_os = "linux", target_vendor = "apple"))]
 pub(super) use with_sleep::Uptime;
 
+/// The whole milliseconds of a duration, or `u64::MAX` if it has more.
+#[inline]
+pub(super) fn whole_ms(time: std::time::Duration) -> u64 {
+    time.as_secs().saturating_mul(1000).saturating_add(time.subsec_millis().into())
+}
+
 #[cfg(any(target_os = "linux", target_vendor = "apple"))]
 mod with_sleep {
     use rustix::time::{ClockId, clock_gettime};

@@ -4,7 +4,7 @@ use crate::program::root;
 use std::fs;
 
 /// In the order of the header: what a reader needs first comes first.
-const SOURCES: [&str; 23] = [
+const SOURCES: [&str; 24] = [
     "status.rs",
     "key.rs",
     "clock.rs",
@@ -18,6 +18,7 @@ const SOURCES: [&str; 23] = [
     "limiter_snapshot.rs",
     "config.rs",
     "size.rs",
+    "packed.rs",
     "engine.rs",
     "many.rs",
     "quota.rs",

@@ -21,8 +21,10 @@
 //! No thread owns the cursor, so a paused thread blocks no other. All orderings are relaxed: any
 //! value of the cursor is safe, and a race at worst repeats some visits.
 
+use crate::config::Config;
+use crate::engine::Engine;
+use crate::stats::Swept;
 use crate::sync::{AtomicU64, AtomicU128, Ordering::Relaxed};
-use crate::{Config, Engine, Swept};
 
 /// The maximum number of slots, or pages of a tenant's table, that a normal step sweeps.
 const MAX_PARTS_PER_STEP: u64 = 16;

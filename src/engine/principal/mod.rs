@@ -18,17 +18,18 @@
 //! - A *closed* descriptor takes no more changes, so a swap must replace its value.
 
 mod descriptor;
+mod own_limits;
 mod plan;
 mod state;
 mod view;
 
 pub(crate) use descriptor::Write;
+pub(crate) use own_limits::OwnLimits;
 pub(crate) use plan::{Attempt, EndPlan, Missing, Operation, Plan};
 pub(crate) use state::State;
 pub(crate) use view::{Loaded, Published, View};
 
 use super::keys::{EXACT_SET_CAPACITY, Keys, table};
-use super::limits::OwnLimits;
 use super::name::Label;
 use crate::config::{Config, MAX_PRINCIPALS};
 use crate::quota::sources::{Decay, Sources};

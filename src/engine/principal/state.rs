@@ -7,11 +7,11 @@
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`principal`](crate::engine::principal#terms).
 
+use super::OwnLimits;
 use super::descriptor::Finished;
 use super::{PrincipalId, PrincipalValue, Shared};
 use crate::decision::Refusal;
 use crate::engine::keys::{Found, table::FoundGroup, table::Table};
-use crate::engine::limits::OwnLimits;
 use crate::engine::name::Label;
 use crate::quota::state::{Payment, QuotaState, Refused};
 use crate::ring::{HashedKey, Layer, Window};

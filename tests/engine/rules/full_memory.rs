@@ -160,7 +160,7 @@ fn a_table_needs_no_further_byte_while_its_keys_are_replaced() {
     }
 }
 
-/// The limit that the head of src/snapshot.rs states.
+/// The limit that the top of src/snapshot.rs states.
 #[test]
 fn a_table_without_spare_bytes_refuses_few_logins_and_counts_them() {
     const KEYS: u64 = 200_000;
