@@ -1,11 +1,10 @@
 package io.tollgate.kafka.status;
 
 import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
-import java.util.Locale;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -23,25 +22,19 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
             An ADDRESS is the HOST:PORT of JMX, or a service:jmx: URL. Without one, the command attaches
             to the brokers on this machine. That needs a JDK, and the broker's user.
 
+              --jmx-url, -H ADDRESS  the same as an ADDRESS alone
               --pid PID              attach to this JVM, and look for no other
               --port PORT            for each ADDRESS that has none
               --command-config FILE  properties for JMX: username, password, javax.net.ssl.*
               --tls                  require TLS; needed if the RMI registry has TLS, too
               --timeout SECONDS      for all brokers together; default: 10
-              --json                 print JSON
+              --json, -o json        print JSON
               --help                 print this text
 
             Exit status: 0 ok, 1 warning, 2 critical, 3 unknown, as for an unreachable broker or wrong usage.
             """;
 
-    private static final Pattern TIME = Pattern.compile("([1-9]\\d{0,8}) ?(ms|s|sec|m|min|)");
-
-    /**
-     * The further names of each option are those of kafka-jmx, Kafka's other tools, nodetool,
-     * kubectl and Nagios plug-ins.
-     *
-     * @throws IllegalArgumentException with a message for the user
-     */
+    /** @throws IllegalArgumentException with a message for the user */
     static Options parse(List<String> arguments) {
         List<Target> targets = new ArrayList<>();
         List<String> lists = new ArrayList<>();
@@ -50,25 +43,19 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
         int timeoutSeconds = 10;
         boolean json = false;
         boolean tls = false;
-        for (Words words = new Words(arguments); words.hasNext(); ) {
-            String option = words.nextOption();
-            if (option == null) {
-                lists.add(words.plain());
-                continue;
-            }
-            switch (option) {
-                case "pid" -> items(words.value()).forEach(pid -> targets.add(new LocalJvm(pid(pid))));
-                case "jmx-url", "url", "host", "hostname", "h", "bootstrap-server", "broker-list" ->
-                    lists.add(words.value());
-                case "port", "jmx-port", "p" -> port = words.value();
-                case "command-config", "config" -> login = Login.read(Path.of(words.value()));
-                case "timeout", "t" -> timeoutSeconds = seconds(words.value());
-                case "tls", "ssl", "jmx-ssl-enable" -> tls = words.isOn();
-                case "json" -> json = words.isOn();
-                case "output", "o", "format" -> json = isJson(words.value());
-                case "username", "user", "u", "password", "pw", "jmx-auth-prop" ->
-                    throw new IllegalArgumentException(Login.BELONGS_IN_FILE);
-                default -> throw new IllegalArgumentException("unknown option " + words.option());
+        for (Deque<String> words = new ArrayDeque<>(arguments); !words.isEmpty(); ) {
+            String word = words.remove();
+            switch (word) {
+                case "--pid" ->
+                    items(value(word, words)).forEach(pid -> targets.add(new LocalJvm(positive(word, pid))));
+                case "--jmx-url", "-H" -> lists.add(value(word, words));
+                case "--port" -> port = value(word, words);
+                case "--command-config" -> login = Login.read(Path.of(value(word, words)));
+                case "--timeout" -> timeoutSeconds = positive(word, value(word, words));
+                case "--tls" -> tls = true;
+                case "--json" -> json = true;
+                case "-o" -> json = isJson(value(word, words));
+                default -> lists.add(addresses(word));
             }
         }
         if (lists.isEmpty() && port != null) {
@@ -91,32 +78,39 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
         return items;
     }
 
-    private static long pid(String text) {
-        if (!text.matches("[1-9]\\d{0,8}")) {
-            throw new IllegalArgumentException("--pid needs a whole number above 0, not '" + text + "'");
+    /** Takes the word after an option. */
+    private static String value(String option, Deque<String> words) {
+        String value = words.poll();
+        if (value == null || value.isEmpty() || value.startsWith("-")) {
+            throw new IllegalArgumentException(option + " needs a value");
         }
-        return Long.parseLong(text);
+        return value;
     }
 
-    private static int seconds(String text) {
-        Matcher time = TIME.matcher(text.toLowerCase(Locale.ROOT));
-        if (!time.matches()) {
-            throw new IllegalArgumentException(
-                    "--timeout needs a whole number of seconds from 1 to 999999999, or one with ms or min, not '" + text
-                            + "'");
+    /** Checks a word that is no known option. An empty one is most often an unset shell variable. */
+    private static String addresses(String word) {
+        if (word.isEmpty()) {
+            throw new IllegalArgumentException("an argument is empty");
         }
-        int number = Integer.parseInt(time.group(1));
-        return switch (time.group(2)) {
-            case "ms" -> (number + 999) / 1_000;
-            case "m", "min" -> (int) Math.min(60L * number, Integer.MAX_VALUE);
-            default -> number;
-        };
+        if (word.startsWith("-")) {
+            // What follows an equals sign may be a password.
+            throw new IllegalArgumentException("unknown option " + word.replaceFirst("(?s)=.*", "=..."));
+        }
+        return word;
+    }
+
+    private static int positive(String option, String text) {
+        if (!text.matches("[1-9]\\d{0,8}")) {
+            throw new IllegalArgumentException(
+                    option + " needs a whole number from 1 to 999999999, not '" + text + "'");
+        }
+        return Integer.parseInt(text);
     }
 
     private static boolean isJson(String format) {
-        if (!format.matches("(?i)json|table|text")) {
+        if (!format.matches("json|table")) {
             throw new IllegalArgumentException("the format must be json or table, not '" + format + "'");
         }
-        return format.equalsIgnoreCase("json");
+        return format.equals("json");
     }
 }

@@ -32,7 +32,7 @@ public final class StatusCommand {
         } catch (IllegalArgumentException e) {
             // A monitor shows only the standard output, and a program that wants JSON reads only
             // that.
-            boolean wantsJson = arguments.stream().anyMatch(word -> word.matches("(?i).*[-=]json|json"));
+            boolean wantsJson = arguments.stream().anyMatch(word -> word.matches("(--)?json"));
             (wantsJson ? err : out).print(Table.verdict(Health.UNKNOWN, e.getMessage() + ". See --help."));
             return Health.UNKNOWN.exitStatus;
         }
@@ -45,9 +45,9 @@ public final class StatusCommand {
         return Health.worstOf(rows).exitStatus;
     }
 
-    /** Help ends with the status of "ok". With other arguments, -h names a host, as in nodetool. */
+    /** Help ends with the status of "ok". So -h counts only alone, where it is no mistyped -H. */
     private static boolean asksForHelp(List<String> arguments) {
-        return arguments.contains("--help") || String.join(" ", arguments).matches("(status )?(-h|-help|help)");
+        return arguments.contains("--help") || String.join(" ", arguments).matches("(status )?(-h|help)");
     }
 
     private static Row noLocalBroker() {

@@ -171,7 +171,7 @@ class StatusCommandTest {
     void a_listener_of_kafka_gets_one_small_request_and_nothing_else() throws Exception {
         try (ServerSocket listener = new ServerSocket(0, 1, LOOPBACK)) {
             Future<Integer> size = answerOnce(listener);
-            Run run = Run.status("--tls", "--bootstrap-server", "127.0.0.1:" + listener.getLocalPort());
+            Run run = Run.status("--tls", "127.0.0.1:" + listener.getLocalPort());
             run.assertSays(3, "a listener of Kafka", "JMX_PORT");
             assertTrue(size.get() < 100);
             assertFalse(run.output().contains("--tls"));
@@ -195,18 +195,17 @@ class StatusCommandTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-            a:1,b:2 --timeout=60 --json=true --tls
-            a:1, b:2, -timeout 1min -json -ssl
-            a:1 , b:2 -t 60s -o json --jmx-ssl-enable true
-            "a:1";'b:2' \u2014timeout 60000ms --format=JSON --TLS
-            --bootstrap-server PLAINTEXT://a:1,http://b:2/metrics -t 60 --json --tls
-            -H a -p 1 --host b:2 -t 60 --json --tls a:1
+            a:1,b:2 --timeout 60 --json --tls
+            a:1, b:2, --timeout 60 -o json --tls
+            "a:1";'b:2' --timeout 60 --json --tls
+            --jmx-url PLAINTEXT://a:1,http://b:2/metrics --timeout 60 --json --tls
+            -H a --port 1 -H b:2 --timeout 60 --json --tls a:1
             """)
     void other_spellings_mean_the_same(String line) {
         Options clean = Options.parse(List.of("--timeout", "60", "--json", "--tls", "a:1", "b:2"));
         assertEquals(clean, Options.parse(List.of(line.split(" "))));
-        // A list from a file that was saved on Windows, or from a web page.
-        assertEquals(clean, Options.parse(List.of("-t", "60", "--json\r", "--tls", "a:1\r\nb:2\u00a0")));
+        // A list from a file that was saved on Windows.
+        assertEquals(clean, Options.parse(List.of("--timeout", "60", "--json", "--tls", "a:1\r\nb:2\r")));
     }
 
     @Test
@@ -218,7 +217,8 @@ class StatusCommandTest {
     @Test
     void a_variable_that_is_not_set_is_never_ok() throws Exception {
         Run.status(broker(""), "").assertSays(3, "an argument is empty");
-        Run.status("-h", "--port", "1").assertSays(3, "-h needs a value");
+        Run.status("-H", "--port", "1").assertSays(3, "-H needs a value");
+        Run.status("-h", "127.0.0.1:1").assertSays(3, "unknown option -h");
     }
 
     @Test
@@ -308,15 +308,14 @@ class StatusCommandTest {
             --timeout                 | needs a value
             --timeout 0               | from 1 to
             --timeout --json          | needs a value
-            --tls=maybe               | true or false
+            --tls=false               | unknown option --tls=...
             -o yaml                   | json or table
-            -H -p 9999                | -H needs a value
-            --pid=                    | needs a value
+            -H --port 9999            | -H needs a value
             --pasword=secret          | unknown option --pasword
             9999                      | localhost:9999 or --pid 9999
             127.0.0.1:99999           | from 1 to 65535
-            --pid -1                  | above 0
-            --password secret         | --command-config
+            --pid 0                   | from 1 to
+            --password secret         | unknown option --password
             me:secret@127.0.0.1:1     | --command-config
             127.0.0.1                 | has no port
             a:b:c                     | neither HOST:PORT
@@ -331,8 +330,9 @@ class StatusCommandTest {
 
     @Test
     void any_arguments_are_parsed_or_explained() {
-        String[] pieces = "--pid --timeout --tls -p -h -o = ; s - : , 7 99999999999 [::1] h service:jmx: rmi:// / [ \0"
-                .split(" ");
+        String[] pieces =
+                "--pid --timeout --tls --port -H -o = ; s - : , 7 99999999999 [::1] h service:jmx: rmi:// / [ \0"
+                        .split(" ");
         for (int seed = 0; seed < 5_000; seed++) {
             Random random = new Random(seed);
             StringBuilder line = new StringBuilder();
