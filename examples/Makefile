@@ -12,7 +12,7 @@ CXXFLAGS ?= -O2
 # Links a program again when the library was rebuilt.
 LIBRARY := $(filter %.a,$(TOLLGATE_LIBS))
 
-C_PROGRAMS := $(addprefix $(OUT)/,login-c series sources restart sizing rates login_guard)
+C_PROGRAMS := $(addprefix $(OUT)/,login-c series sources restart sizing rates)
 
 CXX_PROGRAMS := $(addprefix $(OUT)/,login series-cpp restart-cpp gateway load)
 
@@ -25,7 +25,6 @@ $(OUT)/sources: c/sources.c
 $(OUT)/restart: c/restart.c
 $(OUT)/sizing: c/sizing.c
 $(OUT)/rates: c/rates.c
-$(OUT)/login_guard: c/login_guard.c c/log_line.c c/log_line.h
 
 $(C_PROGRAMS): $(LIBRARY)
 	@mkdir -p $(OUT)

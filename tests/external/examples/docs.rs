@@ -69,21 +69,6 @@ fn the_tour_shows_a_key_expire_and_a_quota_refuse() {
 }
 
 #[test]
-fn login_guard_prints_what_is_shown() {
-    let command = blocks(EXAMPLES, "sh").pop().expect("the last command");
-    let command = command.replace("target/examples-c/login_guard", r#""$BUILT""#);
-    let output = run(Command::new("bash")
-        .current_dir(root())
-        .env("BUILT", program("login_guard"))
-        .args(["-euo", "pipefail", "-c", &command]));
-    assert!(
-        blocks(EXAMPLES, "text").contains(&printed(&output).trim_end().to_owned()),
-        "{}",
-        printed(&output)
-    );
-}
-
-#[test]
 fn gateway_and_load_print_what_is_shown() {
     let mut gateway = Running::start(Command::new(program("gateway")).args(["--threads", "2"]));
     let mut lines = BufReader::new(gateway.0.stdout.take().expect("piped")).lines().map_while(Result::ok);
