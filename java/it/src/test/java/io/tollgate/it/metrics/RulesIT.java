@@ -21,11 +21,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Runs the rule tests of examples/prometheus, and checks its scrape configs. It needs no broker.
+ * Runs the rule tests of tests/prometheus, and checks the scrape configs of examples/prometheus. It
+ * needs no broker.
  */
 @NeedsTools
 @Ci
 class RulesIT {
+    private static final Path TESTS = Exporter.EXAMPLES.resolve("../../tests/prometheus");
+    private static final String RULE_FILE = "../../examples/prometheus/tollgate.rules.yml";
     private static final String INPUT = "    input_series:\n";
     private static final Pattern INSTANCE = Pattern.compile("series: .*instance=\"([^\"]+)\"");
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -45,7 +48,7 @@ class RulesIT {
     @ParameterizedTest
     @ValueSource(strings = {"tollgate.rules.targets.test.yml", "tollgate.rules.days.test.yml"})
     void the_rule_tests_pass(String file) throws Exception {
-        Promtool.run(temp, null, "test", "rules", example(file));
+        Promtool.run(temp, null, "test", "rules", TESTS + "/" + file);
     }
 
     @Test
@@ -55,8 +58,8 @@ class RulesIT {
 
     @Test
     void the_rule_tests_of_targets_pass_with_a_sites_label() throws Exception {
-        String tests = Files.readString(Exporter.EXAMPLES.resolve("tollgate.rules.targets.test.yml"))
-                .replace("- tollgate.rules.yml", "- " + rulesWithLabel());
+        String tests = Files.readString(TESTS.resolve("tollgate.rules.targets.test.yml"))
+                .replace(RULE_FILE, rulesWithLabel().toString());
         Promtool.run(
                 temp,
                 null,
@@ -68,7 +71,7 @@ class RulesIT {
     @Test
     @Release
     void the_main_rule_tests_pass_alone() throws Exception {
-        Promtool.run(temp, null, "test", "rules", example("tollgate.rules.test.yml"));
+        Promtool.run(temp, null, "test", "rules", TESTS + "/tollgate.rules.test.yml");
     }
 
     @Test
@@ -82,8 +85,8 @@ class RulesIT {
      * the rules. The expectations stay.
      */
     private void runInCrowd(String file, int lastScrape) throws Exception {
-        String[] parts = Files.readString(Exporter.EXAMPLES.resolve(file))
-                .replace("- tollgate.rules.yml", "- " + rulesWithLabel())
+        String[] parts = Files.readString(TESTS.resolve(file))
+                .replace(RULE_FILE, rulesWithLabel().toString())
                 .replaceAll("(job=\"|job: )kafka", "$1" + Crowd.JOB)
                 .split(INPUT);
         StringBuilder crowded = new StringBuilder(parts[0]);

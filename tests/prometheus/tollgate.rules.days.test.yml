@@ -1,6 +1,6 @@
 # Like tollgate.rules.test.yml, for tests that last for days. They evaluate the rules less often.
 rule_files:
-  - tollgate.rules.yml
+  - ../../examples/prometheus/tollgate.rules.yml
 evaluation_interval: 4m
 tests:
   - name: state that stays at 60 % of the limit

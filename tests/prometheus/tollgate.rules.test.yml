@@ -1,7 +1,7 @@
 # Run this with `promtool test rules tollgate.rules.test.yml`. No alert may fire for a healthy
 # broker, and each alert must fire when its fault occurs.
 rule_files:
-  - tollgate.rules.yml
+  - ../../examples/prometheus/tollgate.rules.yml
 evaluation_interval: 1m
 tests:
   - name: a healthy broker

@@ -1,6 +1,6 @@
 # Like tollgate.rules.test.yml, for the rules that say which targets are brokers, and which are silent.
 rule_files:
-  - tollgate.rules.yml
+  - ../../examples/prometheus/tollgate.rules.yml
 evaluation_interval: 1m
 tests:
   - name: only the job kafka alerts for nodes that never had the agent, or never answered
