@@ -93,7 +93,7 @@ class Pod(Flooded):
     def test_without_a_place_for_the_library_it_packs_and_names_the_cure(self) -> None:
         broker, _ = self.flood_pod("pod", [])
         cure = "if /tmp is mounted noexec, set another directory with -Dtollgate.native.tmpdir"
-        self.assertRegex(broker.log(), f"ERROR Tollgate is disabled.*{cure}.*Only packing and forgetting go on")
+        self.assertRegex(broker.log(), f"ERROR Tollgate is disabled.*{cure}.*Only packing goes on")
 
     def test_with_that_cure_it_has_the_engine_too(self) -> None:
         self.assert_has_engine(*self.flood_pod("pod-cured", [f"-Dtollgate.native.tmpdir={VOLUME}"]))
