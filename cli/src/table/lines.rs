@@ -53,15 +53,13 @@ impl Lines {
         let read = self.text.by_ref().take(MOST_ROW_BYTES as u64 + 1).read_until(b'\n', &mut bytes)?;
         bytes.pop_if(|last| *last == b'\n');
         self.is_cut = bytes.len() > MOST_ROW_BYTES;
+        let number = self.number + self.ahead.len() as u64 + 1;
         *line = match String::from_utf8(bytes) {
-            // UTF-16 without a byte order mark can be valid UTF-8, but is full of zeros.
-            Ok(text) if !text.contains('\0') => text,
+            // UTF-16 without a byte order mark can be valid UTF-8, but begins with many zeros.
+            Ok(text) if number > 1 || !text.contains('\0') => text,
             // The limit has cut a character in two.
             Err(other) if self.is_cut && other.utf8_error().error_len().is_none() => other.into_utf8_lossy(),
-            _ => {
-                let number = self.number + self.ahead.len() as u64 + 1;
-                return Err(Fault::Table(format!("line {number} {NOT_TEXT}")));
-            }
+            _ => return Err(Fault::Table(format!("line {number} {NOT_TEXT}"))),
         };
         Ok(read > 0)
     }

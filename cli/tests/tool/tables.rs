@@ -140,6 +140,11 @@ fn what_is_not_text_gets_an_error_with_the_line_and_the_cure() {
 }
 
 #[test]
+fn a_zero_in_a_name_is_text() {
+    assert!(open(format!("{HEADER}1,a\0b,1\n")).unwrap().next().unwrap().is_ok());
+}
+
+#[test]
 fn a_long_line_is_called_long_even_if_the_limit_cuts_a_character() {
     let message = message(open([HEADER, &"\u{eb}".repeat(40_000)].concat()));
     assert_eq!(message, "t, line 2: is longer than 65536 bytes");
