@@ -272,7 +272,7 @@ fn a_default_set_while_a_name_is_interned_holds() {
 }
 
 /// A search may read an entry of the index that a dropped name has left to one that is not added
-/// yet. A key that went to such a principal would be lost with it.
+/// yet. A key that went to such a principal would be lost, if a later call adds the name first.
 #[test]
 fn a_name_has_one_handle_while_it_takes_over_an_entry() {
     explore(2, || {
@@ -285,7 +285,10 @@ fn a_name_has_one_handle_while_it_takes_over_an_entry() {
                     engine.sweep(WINDOW);
                     assert!(place(engine, "bob", WINDOW));
                 }),
-                Box::new(|engine| assert_eq!(track(engine, "bob", 7, WINDOW), Admitted)),
+                Box::new(|engine| {
+                    assert_eq!(track(engine, "bob", 7, WINDOW), Admitted);
+                    assert!(place(engine, "bob", WINDOW));
+                }),
             ],
         );
         assert_eq!((engine.totals(WINDOW).principals, stats(&engine, "bob", WINDOW).admitted), (1, 1));
