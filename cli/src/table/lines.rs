@@ -58,7 +58,9 @@ impl Lines {
             // UTF-16 without a byte order mark can be valid UTF-8, but begins with many zeros.
             Ok(text) if number > 1 || !text.contains('\0') => text,
             // The limit has cut a character in two.
-            Err(other) if self.is_cut && other.utf8_error().error_len().is_none() => other.into_utf8_lossy(),
+            Err(other) if self.is_cut && other.utf8_error().error_len().is_none() => {
+                String::from_utf8_lossy(other.as_bytes()).into_owned()
+            }
             _ => return Err(Fault::Table(format!("line {number} {NOT_TEXT}"))),
         };
         Ok(read > 0)
