@@ -341,9 +341,9 @@ static void a_key_limiter(void) {
     tollgate_verdict verdict = {0};
     for (uint64_t key = 0; verdict.reason == TOLLGATE_VERDICT_REASON_ACTIVE; key++) {
         /* The first key is active, so the second one is left to the slow path within this call. */
-        const tollgate_key keys[] = {tollgate_integer(0), tollgate_integer(key)};
+        const tollgate_key batch[] = {tollgate_integer(0), tollgate_integer(key)};
         tollgate_verdict verdicts[2];
-        SUCCEEDS(tollgate_key_limiter_check_many(limiter, tenant, keys, 2, verdicts));
+        SUCCEEDS(tollgate_key_limiter_check_many(limiter, tenant, batch, 2, verdicts));
         verdict = verdicts[1];
     }
     CHECK(!verdict.allowed && verdict.reason == TOLLGATE_VERDICT_REASON_MEMORY);
