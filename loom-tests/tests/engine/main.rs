@@ -192,7 +192,11 @@ fn slots_change_hands_and_no_call_reaches_another_name() {
 fn quota_changes_make_and_lose_no_token() {
     shuffle(40_000, || {
         let record = record(config(2).default_quota(quota(6)));
-        let ids = [0, 1].map(|name| record.engine.place(NAMES[name], 0).unwrap());
+        let ids = [0, 1].map(|name| record.engine.intern(NAMES[name], 0));
+        // Without an active key, a principal would start each new quota with the whole burst.
+        for (name, id) in ids.iter().enumerate() {
+            assert_eq!(record.track(name, id, 0), Admitted);
+        }
         let own_ids = ids.clone();
         let tracks = move |record: &Record| {
             for _ in 0..6 {
@@ -272,7 +276,8 @@ fn memory_stays_within_its_limit() {
 
 /// Two principals that have outgrown their small sets, within `max_memory_bytes`.
 fn two_grown(max_memory_bytes: u64) -> (Arc<Engine>, [Principal; 2]) {
-    let config = tollgate_loom_tests::config(2).max_memory_bytes(max_memory_bytes).default_quota(quota(8));
+    // Principals may take only half of the memory. Unused slots fill the other half.
+    let config = tollgate_loom_tests::config(6).max_memory_bytes(max_memory_bytes).default_quota(quota(8));
     let engine = Engine::new(config.build().unwrap());
     let ids = ["alice", "bob"].map(|name| {
         let id = engine.place(name, 0).unwrap();
