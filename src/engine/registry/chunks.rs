@@ -5,14 +5,15 @@
 
 use crate::sync::OnceLock;
 
-pub(super) struct Chunks<T>(Box<[OnceLock<Box<T>>]>);
+/// A `T` should be small, and own the memory of its chunk.
+pub(super) struct Chunks<T>(Box<[OnceLock<T>]>);
 
 impl<T> Chunks<T> {
     /// Creates an array for `count` chunks.
     ///
     /// A model checker cannot see a `OnceLock` publish its value. So under a checker, `make`
     /// allocates each chunk at once, and gets its index.
-    pub(super) fn new(count: usize, make: impl Fn(usize) -> Box<T>) -> Self {
+    pub(super) fn new(count: usize, make: impl Fn(usize) -> T) -> Self {
         let cell = |index| if cfg!(tollgate_loom) { make(index).into() } else { OnceLock::new() };
         Self((0..count).map(cell).collect())
     }
@@ -20,15 +21,15 @@ impl<T> Chunks<T> {
     /// Returns a chunk, or `None` if it is not allocated. Wait-free.
     #[inline(always)]
     pub(super) fn get(&self, index: usize) -> Option<&T> {
-        Some(self.0.get(index)?.get()?)
+        self.0.get(index)?.get()
     }
 
     pub(super) fn get_mut(&mut self, index: usize) -> Option<&mut T> {
-        Some(self.0.get_mut(index)?.get_mut()?)
+        self.0.get_mut(index)?.get_mut()
     }
 
     /// Returns a chunk, and allocates it with `make` if it is missing.
-    pub(super) fn get_or_make(&self, index: usize, make: impl FnOnce() -> Box<T>) -> &T {
+    pub(super) fn get_or_make(&self, index: usize, make: impl FnOnce() -> T) -> &T {
         self.get(index).unwrap_or_else(|| {
             // Each racer builds its own chunk, so that none waits for another one's allocation.
             let chunk = make();

@@ -37,7 +37,7 @@ const NEXT_VERSION: u64 = 1 << 32;
 const CHUNK_BUCKETS: usize = if cfg!(tollgate_loom) { 1 } else { 8 };
 
 pub(super) struct Index {
-    chunks: Chunks<[Bucket; CHUNK_BUCKETS]>,
+    chunks: Chunks<Box<[Bucket; CHUNK_BUCKETS]>>,
     buckets: u64,
     /// The bit mask that extracts the slot's number from an entry.
     slot_mask: u32,

@@ -12,7 +12,6 @@ use super::known::KnownCounts;
 use super::slot::Slot;
 use crate::config::Config;
 use crate::sync::AtomicU32;
-use std::array;
 use std::ops::Deref;
 
 /// The number of slots in a chunk. A model checker pays for each atomic, also for an unused one.
@@ -25,22 +24,29 @@ pub(super) struct Row {
 }
 
 struct Chunk {
-    slots: [Slot; CHUNK_SLOTS],
+    slots: Box<[Slot; CHUNK_SLOTS]>,
     /// For each free slot, the index of the slot below it on the stack.
-    below: [AtomicU32; CHUNK_SLOTS],
+    below: Box<[AtomicU32; CHUNK_SLOTS]>,
     /// `None` in a limiter, which counts no Known answers.
     known: Option<KnownCounts<CHUNK_SLOTS>>,
 }
 
 impl Chunk {
     /// Creates the chunk with this index. Each of its slots is free, and lies on top of the next.
-    fn new(index: usize, counts_known: bool) -> Box<Self> {
-        Box::new(Self {
-            slots: array::from_fn(|_| Slot::vacant()),
-            below: array::from_fn(|place| AtomicU32::new((index * CHUNK_SLOTS + place + 1) as u32)),
+    fn new(index: usize, counts_known: bool) -> Self {
+        Self {
+            slots: boxed_array(|_| Slot::vacant()),
+            below: boxed_array(|place| AtomicU32::new((index * CHUNK_SLOTS + place + 1) as u32)),
             known: counts_known.then(KnownCounts::new),
-        })
+        }
     }
+}
+
+/// Builds an array on the heap. `Box::new` would build it on the stack, of which a C host may have
+/// only 16 kB.
+fn boxed_array<T>(element: impl FnMut(usize) -> T) -> Box<[T; CHUNK_SLOTS]> {
+    let elements: Box<[T]> = (0..CHUNK_SLOTS).map(element).collect();
+    elements.try_into().ok().expect("the lengths are equal")
 }
 
 impl Row {
