@@ -1,8 +1,8 @@
 //! Checks many keys of one tenant in one call.
 //!
 //! Most keys change nothing: they are active and were used in this period, or a limit refuses them.
-//! A *run* of such keys shares one reading of the tenant, and their cache misses overlap. Each other
-//! key takes the path of a single call, which ends the run before it.
+//! A *run* of such keys shares one reading of the tenant, and their cache misses overlap. Each
+//! other key takes the path of a single call, which ends the run before it.
 
 use super::tenant::NameBuffer;
 use super::{KeyLimiter, Refused};

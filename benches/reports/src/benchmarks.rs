@@ -1,7 +1,8 @@
 //! Writes the results of `make bench` into README.md and docs/library-measurements.md.
 //!
-//! Each process prints a line for each row that it has measured, with tabs between the fields: what,
-//! peer, unit, Tollgate's figure and the peer's. A row is published as the range of those ratios.
+//! Each process prints a line for each row that it has measured, with tabs between the fields:
+//! what, peer, unit, Tollgate's figure and the peer's. A row is published as the range of those
+//! ratios.
 
 use std::fmt;
 use std::path::Path;

@@ -80,7 +80,8 @@ impl Index {
         Some(self.search_in(&self.chunks.get(number / CHUNK_BUCKETS)?[number % CHUNK_BUCKETS], hash))
     }
 
-    /// Starts a search that can add or remove the name, and allocates its bucket if that is missing.
+    /// Starts a search that can add or remove the name, and allocates its bucket if that is
+    /// missing.
     pub(super) fn search_to_change(&self, hash: u64) -> Search<'_> {
         let number = self.bucket_number(hash);
         let chunk = self.chunks.get_or_make(number / CHUNK_BUCKETS, empty_chunk);

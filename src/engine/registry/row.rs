@@ -88,7 +88,8 @@ impl Row {
         self.free.push(index, self.below(index));
     }
 
-    /// Returns a slot's link in the stack of free slots, and allocates its chunk if that is missing.
+    /// Returns a slot's link in the stack of free slots, and allocates its chunk if that is
+    /// missing.
     fn below(&self, index: u32) -> &AtomicU32 {
         let chunk = index as usize / CHUNK_SLOTS;
         let make = || Chunk::new(chunk, self.counts_known);

@@ -33,7 +33,8 @@ cfg_select! {
             rustix::thread::membarrier_query().contains_command(PrivateExpedited)
         }
 
-        /// The first registration takes about 10 ms, so a process that closes nothing leaves it out.
+        /// The first registration takes about 10 ms, so a process that closes nothing leaves it
+        /// out.
         fn membarrier() -> bool {
             [RegisterPrivateExpedited, PrivateExpedited].into_iter().try_for_each(rustix::thread::membarrier).is_ok()
         }

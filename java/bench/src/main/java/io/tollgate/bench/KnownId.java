@@ -20,7 +20,7 @@ import org.apache.commons.collections4.bloomfilter.IndexExtractor;
 import org.apache.commons.collections4.bloomfilter.Shape;
 import org.apache.commons.collections4.bloomfilter.SimpleBloomFilter;
 
-/** Looks up an ID of the newest of four full layers, as each request of a long-lived client does. */
+/** Looks up an ID in the newest of four full layers, as a long-lived client's request does. */
 final class KnownId {
     private static final long PERIOD_MS = 3_600_000 / LAYERS;
     private static final long NOW_MS = (LAYERS - 1) * PERIOD_MS;

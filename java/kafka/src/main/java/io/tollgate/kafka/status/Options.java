@@ -87,7 +87,7 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
         return value;
     }
 
-    /** Checks a word that is no known option. An empty one is most often an unset shell variable. */
+    /** Checks a word that is no known option. An empty one is often an unset shell variable. */
     private static String addresses(String word) {
         if (word.isEmpty()) {
             throw new IllegalArgumentException("an argument is empty");
