@@ -291,8 +291,8 @@ fn method(samples: &Samples) -> Vec<String> {
         "The flood first makes a real producer for each message. Then it puts a new producer ID into each request, until the stock \
          broker fails: its heap is full, and the well-behaved client gets no acknowledgement for 10 seconds."
             .to_owned(),
-        "The broker with Tollgate gets the same flood until producer IDs have moved to disk: a million, or the first \
-         ones in the short form. Then the flood's first batch is sent again. The broker must answer with the offset of the first time."
+        "The broker with Tollgate gets the same flood until a million producer IDs have moved to disk. Then the \
+         flood's first batch is sent again. The broker must answer with the offset of the first time."
             .to_owned(),
         "In the end the broker with Tollgate is restarted. It must have all acknowledged messages and all producer IDs, recognise the \
          same retry, and serve a new producer."
@@ -300,7 +300,7 @@ fn method(samples: &Samples) -> Vec<String> {
     ];
     if quick {
         method.push(
-            "This was the short form of the demo: the first flood ends before the stock broker fails."
+            "This was the short form of the demo: both floods end before the stock broker would fail, so nothing moves to disk."
                 .to_owned(),
         );
     } else if samples.stock.ended_at_s.is_none() {

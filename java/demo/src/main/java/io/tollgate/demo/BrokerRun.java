@@ -18,6 +18,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import javax.management.JMException;
 
 /** Runs the load on one broker and takes a reading every second. Not thread-safe. */
@@ -28,8 +29,9 @@ final class BrokerRun {
     static final String WELL_BEHAVED = "well-behaved";
     private static final String ROGUE = "rogue";
     private static final Network NETWORK = Network.ofThisMachine();
-    /** The beginnings of the agent's log lines about the flood. */
-    static final List<String> WARNINGS = List.of("Tollgate packs producers", "Tollgate moves producers to disk");
+    // The beginnings of the agent's log lines about the flood.
+    static final String PACKS = "Tollgate packs producers";
+    static final String MOVES = "Tollgate moves producers to disk";
     /** Above every producer ID that the broker hands out in a run. */
     private static final long FIRST_RAW_PID = 1_000_000;
 
@@ -128,7 +130,7 @@ final class BrokerRun {
             phase("calm", scenario.calmS() - scenario.warmUpS());
             firstBatch = new FirstBatch(broker);
             producers = producerPerMessage();
-            raw = rawFlood(guarded ? Sample::stored : Sample::producerIds);
+            raw = rawFlood(guarded && scenario.reachesDisk() ? Sample::stored : Sample::producerIds);
             phase("afterwards", scenario.afterS(), () -> false);
         } finally {
             Duration patience = failedAt == null ? LAST_WAIT : LAST_WAIT_FAILED;
@@ -164,7 +166,7 @@ final class BrokerRun {
 
     private String warning() {
         String log = broker.log();
-        return WARNINGS.stream()
+        return Stream.of(PACKS, MOVES)
                 .flatMap(start ->
                         log.lines().filter(line -> line.contains(start)).limit(1))
                 .collect(Collectors.joining("\n"));

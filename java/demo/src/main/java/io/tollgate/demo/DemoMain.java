@@ -30,7 +30,7 @@ public final class DemoMain {
               --help   print this text
 
             Environment:
-              QUICK=1  take two minutes instead of five, and stop the first flood before the stock broker fails
+              QUICK=1  take one minute instead of five: the stock broker does not fail, and nothing moves to disk
 
             Exit code: 0 if Tollgate did its work, also if this machine was too slow to fill the stock broker's heap
             within five minutes; 1 something failed (the output says what), 2 wrong usage, 130 interrupted.
@@ -83,7 +83,7 @@ public final class DemoMain {
         Network network = Network.ofThisMachine();
         System.out.println(network.description);
         RunResult stock = run(RunMain.STOCK, scenario.rawS(), scenario.stockGoal());
-        RunResult guarded = run(RunMain.GUARDED, PATIENCE * scenario.rawS(), scenario.guardedGoal());
+        RunResult guarded = run(RunMain.GUARDED, PATIENCE * scenario.rawS(), scenario.guardedGoal(stock));
         Report.write(directory, BrokerBuilder.NEWEST, scenario, network, stock, guarded);
         System.out.println("\n" + Report.table(stock, guarded) + Report.survival(scenario, stock)
                 + Report.warning(guarded) + Report.status(guarded));

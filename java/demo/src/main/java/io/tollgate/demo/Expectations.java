@@ -26,15 +26,11 @@ final class Expectations {
             failures.add("the stock broker crashed, but not because it was out of memory");
         }
         checkHeap(scenario, guarded, failures);
-        for (String start : BrokerRun.WARNINGS) {
-            String line = guarded.warning()
-                    .lines()
-                    .filter(it -> it.contains(start))
-                    .findFirst()
-                    .orElse("");
-            checkWarning(network, start, line, failures);
+        checkWarning(network, BrokerRun.PACKS, guarded, failures);
+        if (scenario.reachesDisk()) {
+            checkWarning(network, BrokerRun.MOVES, guarded, failures);
         }
-        checkStatus(guarded.afterFlood().status(), failures);
+        checkStatus(scenario, guarded.afterFlood().status(), failures);
         checkFlood(scenario, stock, guarded, failures);
         checkClients(guarded, failures);
         checkRestart(guarded, failures);
@@ -52,7 +48,12 @@ final class Expectations {
         }
     }
 
-    private static void checkWarning(Network network, String start, String line, List<String> failures) {
+    private static void checkWarning(Network network, String start, RunResult guarded, List<String> failures) {
+        String line = guarded.warning()
+                .lines()
+                .filter(it -> it.contains(start))
+                .findFirst()
+                .orElse("");
         String addresses = network == Network.ONE_ADDRESS
                 ? Pattern.quote(Network.LOCALHOST)
                 : Pods.COUNT + " addresses \\(such as " + Pattern.quote(Network.OF_PODS) + "[^)]*\\)";
@@ -67,10 +68,10 @@ final class Expectations {
         }
     }
 
-    private static void checkStatus(String status, List<String> failures) {
-        if (!Stream.of("keeps producers on disk", BrokerRun.EVENTS, Pods.PATTERN)
-                .allMatch(status::contains)) {
-            failures.add("the command status does not show the store, and the flood's topic and pods: " + status);
+    private static void checkStatus(Scenario scenario, String status, List<String> failures) {
+        String stage = scenario.reachesDisk() ? "keeps producers on disk" : "keeps producers packed";
+        if (!Stream.of(stage, BrokerRun.EVENTS, Pods.PATTERN).allMatch(status::contains)) {
+            failures.add(format("the command status lacks '%s', or the flood's topic and pods: %s", stage, status));
         }
     }
 
@@ -98,7 +99,7 @@ final class Expectations {
         if (after.packedEntries() == 0) {
             failures.add("the guarded broker packed nothing");
         }
-        if (after.storedEntries() == 0) {
+        if (scenario.reachesDisk() && after.storedEntries() == 0) {
             failures.add("the guarded broker moved nothing to disk");
         }
         if (!after.retryRecognised()) {

@@ -1,8 +1,8 @@
 package io.tollgate.demo;
 
 /**
- * When a flood ends. It counts the stock broker's producer IDs, and those that the guarded broker
- * has on disk.
+ * When a flood ends. It counts a broker's producer IDs. If the flood must reach the disk, it counts
+ * only those on disk.
  *
  * @param needed the demo shows nothing with fewer, so a slow machine gets more time for these
  * @param wanted the flood goes on to these while its time lasts

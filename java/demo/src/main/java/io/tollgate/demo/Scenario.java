@@ -94,8 +94,16 @@ public record Scenario(
         return new Goal(mostUnpacked(), quick ? mostUnpacked() : Long.MAX_VALUE);
     }
 
-    /** The guarded broker's flood goes on until producer IDs have moved to disk. */
-    Goal guardedGoal() {
-        return new Goal(0, quick ? 0 : ON_DISK);
+    /**
+     * Whether the guarded broker's flood goes on until producer IDs have moved to disk. That takes
+     * millions of them, and so minutes.
+     */
+    boolean reachesDisk() {
+        return !quick;
+    }
+
+    /** The guarded broker's flood reaches the disk, or else is as large as the stock broker's. */
+    Goal guardedGoal(RunResult stock) {
+        return reachesDisk() ? new Goal(0, ON_DISK) : new Goal(stock.producerIds(), stock.producerIds());
     }
 }

@@ -71,6 +71,14 @@ class ExpectationsTest {
         return run.result();
     }
 
+    private static Run onlyPacked() {
+        Run run = new Run();
+        run.stored = 0;
+        run.moves = "";
+        run.status = run.status.replace("on disk", "packed");
+        return run;
+    }
+
     private static void assertOneFailure(String expected, List<String> failures) {
         assertEquals(1, failures.size(), failures::toString);
         assertTrue(failures.get(0).contains(expected), failures::toString);
@@ -110,7 +118,9 @@ class ExpectationsTest {
     @Test
     void theStockBrokersCountMustClimbBeyondWhatFitsUnpacked() {
         RunResult calm = stock(Outcome.RUNNING, 190_650, 90);
-        assertOneFailure("did not climb beyond", Expectations.failures(SHORT, MANY, calm, new Run().result()));
+        assertOneFailure(
+                "did not climb beyond",
+                Expectations.failures(SHORT, MANY, calm, onlyPacked().result()));
         assertOneFailure("did not climb beyond", Expectations.failures(FULL, MANY, calm, new Run().result()));
     }
 
@@ -139,10 +149,20 @@ class ExpectationsTest {
 
     @Test
     void itsFloodGoesOnUntilProducerIdsAreOnDisk() {
-        assertFalse(SHORT.guardedGoal().isReached(0, false));
-        assertTrue(SHORT.guardedGoal().isReached(1, false));
-        assertFalse(FULL.guardedGoal().isReached(1_000_000, false));
-        assertTrue(FULL.guardedGoal().isReached(1_000_001, false));
+        assertFalse(FULL.guardedGoal(FAILED).isReached(1_000_000, false));
+        assertTrue(FULL.guardedGoal(FAILED).isReached(1_000_001, false));
+    }
+
+    @Test
+    void theShortFloodIsAsLargeAsTheStockBrokersAndOnlyPacks() {
+        assertFalse(SHORT.guardedGoal(FAILED).isReached(300_000, true));
+        assertTrue(SHORT.guardedGoal(FAILED).isReached(300_001, false));
+        assertEquals(
+                List.of(),
+                Expectations.failures(SHORT, MANY, FAILED, onlyPacked().result()));
+        assertEquals(
+                3,
+                Expectations.failures(FULL, MANY, FAILED, onlyPacked().result()).size());
     }
 
     @Test
@@ -150,8 +170,8 @@ class ExpectationsTest {
         assertFalse(FULL.stockGoal().isReached(190_650, true));
         assertTrue(FULL.stockGoal().isReached(190_651, true));
         assertFalse(FULL.stockGoal().isReached(190_651, false));
-        assertFalse(FULL.guardedGoal().isReached(0, true));
-        assertTrue(FULL.guardedGoal().isReached(1, true));
+        assertFalse(FULL.guardedGoal(FAILED).isReached(0, true));
+        assertTrue(FULL.guardedGoal(FAILED).isReached(1, true));
     }
 
     @Test
