@@ -14,16 +14,13 @@ import io.tollgate.it.unguarded.Namespace;
 import java.io.File;
 import java.nio.file.Files;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Several flooded logs recover many segments at once, on one disk that is nearly full. */
 @Ci
 class FullDiskIT {
     private static final int LOGS = 4;
-    private static final int SEGMENTS = 12;
     /** In each log. They take about 0.6 MB when they are packed, and 7 MB in a stock snapshot. */
     private static final int PRODUCERS = 150_000;
     /**
@@ -32,12 +29,11 @@ class FullDiskIT {
      */
     private static final long MIN_FREE_BYTES = 256 << 10;
 
-    private static BrokerBuilder builder;
-    private static BrokerProcess broker;
-    private static Heap heap;
+    private BrokerBuilder builder;
+    private BrokerProcess broker;
+    private Heap heap;
 
-    @BeforeAll
-    static void floodAndCrash() throws Exception {
+    private void floodAndCrash(int segments) throws Exception {
         builder = Guarded.broker("full-disk")
                 .heapMb(128)
                 .property("broker.heartbeat.interval.ms", "300")
@@ -48,8 +44,8 @@ class FullDiskIT {
         broker.stop();
         for (int partition = 0; partition < LOGS; partition++) {
             try (PartitionFiles files = new PartitionFiles(broker, FLOODED, partition)) {
-                files.addProducers(PRODUCERS - SEGMENTS);
-                for (int segment = 0; segment < SEGMENTS; segment++) {
+                files.addProducers(PRODUCERS - segments);
+                for (int segment = 0; segment < segments; segment++) {
                     files.roll();
                     files.addProducers(1);
                 }
@@ -59,17 +55,13 @@ class FullDiskIT {
     }
 
     @AfterEach
-    void kill() throws Exception {
-        broker.kill();
-    }
-
-    @AfterAll
-    static void end() {
+    void end() {
         broker.close();
     }
 
     @Test
     void nothing_is_lost_with_fewer_free_bytes_than_a_stock_broker_needs() throws Exception {
+        floodAndCrash(12);
         recoverWithFreeMb(18);
         assertEquals(List.of(), heap.lines("Tollgate cannot"));
         assertEquals(LOGS * PRODUCERS, broker.producerIdCount());
@@ -77,12 +69,14 @@ class FullDiskIT {
 
     @Test
     void kafka_replays_the_log_if_not_even_the_packed_files_fit() throws Exception {
+        // Few segments, because each one replays the log from its start.
+        floodAndCrash(3);
         recoverWithFreeMb(2);
         heap.assertLine("Tollgate cannot write", "must stay free for Kafka", "That snapshot stays empty");
         assertEquals(LOGS * PRODUCERS, broker.producerIdCount());
     }
 
-    private static void recoverWithFreeMb(long freeMb) throws Exception {
+    private void recoverWithFreeMb(long freeMb) throws Exception {
         builder.launcher(Namespace.withCopyOf(broker.data(), freeMb << 20));
         heap.startAgain(Heap.PARTITIONS);
         assertEquals(LOGS * PRODUCERS, heap.records());
@@ -93,7 +87,7 @@ class FullDiskIT {
     }
 
     /** The disk is mounted in the broker's own namespace, so the path goes through /proc. */
-    private static long freeBytes() throws Exception {
+    private long freeBytes() throws Exception {
         Object pid = broker.attribute("java.lang:type=Runtime", "Pid");
         return new File("/proc/" + pid + "/root" + broker.data().toAbsolutePath()).getUsableSpace();
     }
