@@ -47,6 +47,9 @@ final class Probed implements AutoCloseable {
     Probed(BrokerBuilder builder, Path directory) throws IOException, InterruptedException {
         broker = builder.asInProduction()
                 .jvmArgument(SecondAgent.option(ProbeAgent.class, directory))
+                // By default, Java 25's JMX refuses arguments of our own classes.
+                .jvmArgument("-Dcom.sun.management.jmxremote.serial.filter.pattern="
+                        + "io.tollgate.measure.*;java.**;javax.**;!*")
                 .start();
     }
 
