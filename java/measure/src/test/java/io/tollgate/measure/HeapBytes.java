@@ -27,7 +27,7 @@ class HeapBytes {
     /** How far PackedBytes may be from the histogram. */
     private static final double TOLERANCE = 0.1;
 
-    /** A million entries are within this heap's stock limit, so none of them moves to disk. */
+    /** Half a million entries exceed this heap's budget, and a million fit its stock limit. */
     private static final int HEAP_MB = 512;
 
     private static final double MIB = 1 << 20;
@@ -41,7 +41,7 @@ class HeapBytes {
         try (Probed stock = Probed.stock(directory);
                 Probed guarded = new Probed(Guarded.broker("heap-bytes").heapMb(HEAP_MB), directory)) {
             // What the first use of this code allocates belongs to no entry.
-            measure(stock, guarded, "warm-up", Shape.QUIET, MILLION / 5);
+            measure(stock, guarded, "warm-up", Shape.QUIET, MILLION / 2);
             for (Shape shape : Shape.values()) {
                 rows.add(measure(stock, guarded, shape.name(), shape, MILLION));
             }
@@ -117,11 +117,14 @@ class HeapBytes {
         assertEquals(entries, side.broker().producerIdCount());
     }
 
-    /** Lowers the budget to a tenth more than all entries take when they are packed. */
+    /**
+     * Lowers the budget until the packed entries take two fifths of it. At half of it, they would
+     * move to disk.
+     */
     private static void packNearlyAll(BrokerProcess broker, int entries) throws Exception {
         Eventually.assertAbove(0, () -> Guarded.total(broker, "PackedEntries"));
         double each = (double) Guarded.total(broker, "PackedBytes") / Guarded.total(broker, "PackedEntries");
-        Probed.setShare(broker, 1.1 * each * entries / (HEAP_MB * MIB), HEAP_MB);
+        Probed.setShare(broker, 2.5 * each * entries / (HEAP_MB * MIB), HEAP_MB);
         Eventually.assertAtMost(
                 0, () -> Guarded.total(broker, "HeapUsedBytes") - Guarded.total(broker, "HeapBudgetBytes"));
     }
