@@ -72,6 +72,8 @@ class TransactionalIdsIT {
                                 + "User:denied")
                 .property("unstable.api.versions.enable", "true")
                 .property(Guarded.RATE, Integer.toString(QUOTA))
+                // Racing requests may exceed one address's share. Only a user's quota is exact.
+                .property("producer.id.quota.source", "none")
                 .property(Guarded.MAX_THROTTLE, "50")
                 .start();
         try (RawProducer raw = connect(SaslUsers.ADMIN)) {
