@@ -97,10 +97,12 @@ test-all: ## All tests, for a release: takes hours, and resumes
 	@scripts/check-tools all
 	@TEST_LIMIT_S=$(or $(TEST_LIMIT_S),14400) $(call parts,$(ALL_COMPUTES),$(ALL_WAITS),$(ALL_ALONE)) RESUME=1
 
+# With fewer test programs, Cargo would compile the engine again. With `test` in place of `package`,
+# Maven would compile the agent again, here and in its next run.
 test-compat: build lib broker-jars ## The released manual's programs and commands work, and stored files open
-	$(CARGO) test --locked --workspace --exclude tollgate-loom-tests --features jni --test stored
-	$(CARGO_TEST) --exclude tollgate-loom-tests --features jni --lib -- a_stored_file
-	$(MAVEN_TEST) test -am -pl kafka $(ANY_TESTS) -Dtest=StoredFilesTest
+	$(CARGO_TEST) --exclude tollgate-loom-tests --features jni --tests -- \
+		a_stored_file stored_engine:: stored_filter:: stored_limiter::
+	$(MAVEN_TEST) package -am -pl kafka $(ANY_TESTS) -Dtest=StoredFilesTest
 	tests/compat/run
 
 coverage: engine-jni broker-jars ## The lines that no test reaches: target/coverage

@@ -494,7 +494,7 @@ fn a_sweep_between_a_restore_and_the_quota_hands_out_no_token() {
     assert_eq!(after.totals(21 * HOUR).principals, 0);
 }
 
-/// Version 5 has a balance without its quota. tests/stored/limiter.rs describes the file.
+/// Version 5 has a balance without its quota. tests/stored describes the file.
 #[test]
 fn a_limiter_of_version_5_keeps_its_balances_through_a_second_restart() {
     let old = fs::read("tests/compat/snapshot-5/44aab977-limiter.tollgate").unwrap();
@@ -517,7 +517,7 @@ fn a_limiter_of_version_5_keeps_its_balances_through_a_second_restart() {
     }
 }
 
-/// Version 6 does not say what was reserved. tests/stored/limiter.rs describes the file.
+/// Version 6 does not say what was reserved. tests/stored describes the file.
 #[test]
 fn a_full_limiter_of_version_6_stays_whole_through_further_restarts() {
     let now = std::time::Duration::from_secs(1_796_004_202);

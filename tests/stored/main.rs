@@ -1,8 +1,9 @@
 //! Restores the files in tests/compat that earlier commits of the library have saved.
+//! `make test-compat` selects the modules by their names.
 
-mod engine;
-mod filter;
-mod limiter;
+mod stored_engine;
+mod stored_filter;
+mod stored_limiter;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
