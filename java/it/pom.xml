@@ -171,7 +171,7 @@
           <forkedProcessTimeoutInSeconds>${it.timeout.s}</forkedProcessTimeoutInSeconds>
           <forkedProcessExitTimeoutInSeconds>60</forkedProcessExitTimeoutInSeconds>
           <groups>${it.tags}</groups>
-          <argLine>-Xmx1g -XX:TieredStopAtLevel=1</argLine>
+          <argLine>-Xmx1g -XX:TieredStopAtLevel=1 -XX:+UseSerialGC</argLine>
           <systemPropertyVariables>
             <junit.jupiter.execution.timeout.default>${it.test.timeout.s}</junit.jupiter.execution.timeout.default>
             <tollgate.version>${project.version}</tollgate.version>

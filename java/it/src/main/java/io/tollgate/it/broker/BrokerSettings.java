@@ -54,6 +54,8 @@ final class BrokerSettings {
         all.put("auto.create.topics.enable", "false");
         all.put("num.network.threads", "2");
         all.put("num.io.threads", "4");
+        // By default, an idle controller writes a record twice a second, which costs CPU time.
+        all.put("metadata.max.idle.interval.ms", "5000");
         // By default, the log cleaner takes 128 MiB of heap at start. A broker with 192 MiB would
         // be nearly full before the first client connects.
         all.put("log.cleaner.dedupe.buffer.size", "2097152");

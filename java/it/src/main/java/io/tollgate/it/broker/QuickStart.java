@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -12,6 +13,9 @@ import java.util.List;
  */
 public final class QuickStart {
     private static final String FIRST_COMPILER_ONLY = "-XX:TieredStopAtLevel=1";
+
+    /** Beside other brokers, a collector's threads would spin while one of them lacks a core. */
+    private static final String ONE_COLLECTOR_THREAD = "-XX:ParallelGCThreads=1";
 
     /**
      * Java 25 would print that an agent needs a module which the archive lacks. That does no harm.
@@ -30,11 +34,16 @@ public final class QuickStart {
                 : List.of(FIRST_COMPILER_ONLY);
     }
 
-    /** Other JDKs get no archive, because an archive fits only the JDK that wrote it. */
+    /**
+     * Returns the options for a broker. An archive fits only the JDK that wrote it, and takes as
+     * long to write as it saves in ten starts. So other JDKs and rare versions get none.
+     */
     static List<String> options(Path java, String kafkaVersion) throws IOException, InterruptedException {
-        return java.equals(VersionTable.java(kafkaVersion))
-                ? List.of(FIRST_COMPILER_ONLY, QUIET_ARCHIVE, "-XX:SharedArchiveFile=" + archive(kafkaVersion))
-                : List.of(FIRST_COMPILER_ONLY);
+        List<String> options = new ArrayList<>(List.of(FIRST_COMPILER_ONLY, ONE_COLLECTOR_THREAD));
+        if (java.equals(VersionTable.java(kafkaVersion)) && VersionTable.isStartedOften(kafkaVersion)) {
+            options.addAll(List.of(QUIET_ARCHIVE, "-XX:SharedArchiveFile=" + archive(kafkaVersion)));
+        }
+        return options;
     }
 
     /**

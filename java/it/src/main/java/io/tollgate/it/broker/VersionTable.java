@@ -38,6 +38,11 @@ public final class VersionTable {
                 .orElse(Jdks.OWN));
     }
 
+    /** Returns whether CI runs the longer tests on this version, and so starts it many times. */
+    static boolean isStartedOften(String version) {
+        return rows().stream().anyMatch(row -> row[VERSION].equals(version) && row[LEVEL].matches("main|ci-long"));
+    }
+
     static String newest() {
         return rows().stream()
                 .filter(row -> row[LEVEL].equals("main"))
