@@ -26,6 +26,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -49,6 +50,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class TransactionalIdsIT {
     private static final int QUOTA = 5;
     private static final int THREADS = 32;
+    private static final int REQUEST_THREADS = 4;
     private static final int NAMES = 10;
     private static final Errors REFUSED = Errors.COORDINATOR_LOAD_IN_PROGRESS;
     private static BrokerProcess broker;
@@ -72,8 +74,7 @@ class TransactionalIdsIT {
                                 + "User:denied")
                 .property("unstable.api.versions.enable", "true")
                 .property(Guarded.RATE, Integer.toString(QUOTA))
-                // Racing requests may exceed one address's share. Only a user's quota is exact.
-                .property("producer.id.quota.source", "none")
+                .property("num.io.threads", Integer.toString(REQUEST_THREADS))
                 .property(Guarded.MAX_THROTTLE, "50")
                 .start();
         try (RawProducer raw = connect(SaslUsers.ADMIN)) {
@@ -156,13 +157,18 @@ class TransactionalIdsIT {
         return Errors.forCode(new InitProducerIdResponseData(new ByteBufferAccessor(answer), version).errorCode());
     }
 
-    @Test
-    void a_flood_from_many_connections_leaves_exactly_the_quota_at_the_coordinator() throws Exception {
+    /**
+     * Lets many connections of the user "flood" ask for new IDs at once. Returns how many of that
+     * user's IDs the coordinator then has.
+     */
+    private static long race(String prefix, IntFunction<String> addressOfThread) throws Exception {
+        AtomicInteger threadNumbers = new AtomicInteger();
         AtomicInteger names = new AtomicInteger();
         Callable<Void> flood = () -> {
-            try (RawProducer raw = connect("flood")) {
+            String address = addressOfThread.apply(threadNumbers.incrementAndGet());
+            try (RawProducer raw = new RawProducer(broker, "flood", 60_000, address)) {
                 for (int i = 0; i < NAMES; i++) {
-                    InitProducerIdResponseData answer = TransactionalIds.ask(raw, "flood-" + names.incrementAndGet());
+                    InitProducerIdResponseData answer = TransactionalIds.ask(raw, prefix + names.incrementAndGet());
                     Errors expected = answer.throttleTimeMs() > 0 ? REFUSED : Errors.NONE;
                     assertEquals(expected, Errors.forCode(answer.errorCode()));
                 }
@@ -176,14 +182,22 @@ class TransactionalIdsIT {
             one.get();
         }
         try (Admin admin = broker.admin()) {
-            assertEquals(
-                    QUOTA,
-                    admin.listTransactions().all().get().stream()
-                            .filter(kept -> kept.transactionalId().startsWith("flood-"))
-                            .count());
+            return admin.listTransactions().all().get().stream()
+                    .filter(kept -> kept.transactionalId().startsWith("flood-"))
+                    .count();
         }
-        assertEquals(QUOTA, Guarded.of(broker, "flood", "Admitted"));
-        assertEquals(THREADS * NAMES - QUOTA, Guarded.of(broker, "flood", "Throttled"));
+    }
+
+    @Test
+    void a_flood_from_one_address_leaves_a_burst_and_from_all_addresses_exactly_two() throws Exception {
+        // Each further request thread may take one token that was left for other addresses.
+        long ofOneAddress = race("flood-one-", thread -> "127.0.0.1");
+        assertTrue(ofOneAddress >= QUOTA && ofOneAddress < QUOTA + REQUEST_THREADS, ofOneAddress + " IDs");
+        assertEquals(ofOneAddress, Guarded.of(broker, "flood", "Admitted"));
+
+        assertEquals(2 * QUOTA, race("flood-all-", thread -> "127.0.1." + thread));
+        assertEquals(2 * QUOTA, Guarded.of(broker, "flood", "Admitted"));
+        assertEquals(2 * (THREADS * NAMES - QUOTA), Guarded.of(broker, "flood", "Throttled"));
         assertTrue(broker.log().contains("Tollgate throttled user flood"));
         try (RawProducer raw = connect("flood");
                 RawProducer neighbour = connect("neighbour")) {
