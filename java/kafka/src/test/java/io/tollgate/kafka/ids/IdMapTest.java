@@ -104,6 +104,7 @@ class IdMapTest {
                     done += isChanged ? 1 : 0;
                     retries += isChanged ? 0 : 1;
                     assertTrue(races || retries == 0, "an ID was packed while its thread held it");
+                    assertTrue(retries < 100 * changes, "a retry keeps finding the packed ID's old object");
                 }
                 return retries;
             });
