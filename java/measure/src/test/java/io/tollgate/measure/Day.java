@@ -14,11 +14,19 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
  * producer.
  */
 public record Day(String topic, int partitions, Ids ids, long firstTimeMs) implements Serializable {
-    /** The order of the producer IDs. Kafka hands out ascending ones, but clients can send any. */
+    /** The order of the producer IDs. */
     public enum Ids {
+        /** As a single broker assigns them. */
         ASCENDING,
+        /** As three brokers assign them in turns, each from its own block of IDs. */
+        OF_CLUSTER,
+        /** As a client can make them up. */
         RANDOM
     }
+
+    private static final int BROKERS = 3;
+    /** The number of IDs that a broker gets from the controller at once. */
+    private static final int BLOCK = 1_000;
 
     /** The least mean gap between the IDs in a partition. IDs without gaps would pack too well. */
     private static final int LEAST_ID_GAP = 20;
@@ -55,13 +63,25 @@ public record Day(String topic, int partitions, Ids ids, long firstTimeMs) imple
         int gap = Math.max(LEAST_ID_GAP, partitions);
         int turn = new SplittableRandom(offset).nextInt(gap);
         long number = offset * gap + (partition + turn) % gap;
-        long id = ids == Ids.RANDOM ? new SplittableRandom(number).nextLong() >>> 1 : FIRST_ID + number;
         long timeMs = firstTimeMs + msFor(number * partitions / gap);
         batch.putLong(FIRST_TIME_AT, timeMs).putLong(LAST_TIME_AT, timeMs);
-        batch.putLong(PRODUCER_ID_AT, id);
+        batch.putLong(PRODUCER_ID_AT, producerId(number));
         CRC32C checksum = new CRC32C();
         checksum.update(batch.position(CHECKED_FROM));
         batch.putInt(CHECKSUM_AT, (int) checksum.getValue());
+    }
+
+    /** Returns the ID of the flood's producer with this number. */
+    private long producerId(long number) {
+        return switch (ids) {
+            case ASCENDING -> FIRST_ID + number;
+            case OF_CLUSTER -> {
+                long ofBroker = number / BROKERS;
+                long block = ofBroker / BLOCK * BROKERS + number % BROKERS;
+                yield FIRST_ID + block * BLOCK + ofBroker % BLOCK;
+            }
+            case RANDOM -> new SplittableRandom(number).nextLong() >>> 1;
+        };
     }
 
     /**

@@ -8,6 +8,7 @@ import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.client.RawProducer;
+import io.tollgate.measure.Day.Ids;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -29,6 +30,7 @@ class HeapFloodCost {
     private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-cost TEST=HeapFloodCost");
     private static final int HEAP_MB = 1_024;
     private static final int TURNS = 30;
+    private static final int PARTITIONS = 20;
 
     private static final String TOPIC = "clients";
     private static final short INIT_VERSION = 4;
@@ -45,11 +47,16 @@ class HeapFloodCost {
     private record Shape(String name, String share, int producers) {}
 
     @Test
-    void both_floods_are_packed() throws Exception {
+    void each_flood_is_packed() throws Exception {
         Shape clients = new Shape("each producer connects, and asks for its ID", "0.005", 30_000);
         Shape wide = new Shape("20 new producers in each request of one connection", "0.05", 600_000);
+        Shape cluster = new Shape("the same, with IDs from three brokers", wide.share, wide.producers);
         List<String> head = List.of("CPU time for a producer, µs", "stock", "guarded", "ratio");
-        PART.writeTable(List.of(head, ofClients(clients), ofOneConnection(wide)));
+        PART.writeTable(List.of(
+                head,
+                ofClients(clients),
+                ofOneConnection(wide, Ids.ASCENDING),
+                ofOneConnection(cluster, Ids.OF_CLUSTER)));
     }
 
     private static List<String> ofClients(Shape shape) throws Exception {
@@ -59,11 +66,12 @@ class HeapFloodCost {
         }
     }
 
-    private static List<String> ofOneConnection(Shape shape) throws Exception {
+    private static List<String> ofOneConnection(Shape shape, Ids ids) throws Exception {
+        Day day = Day.endingNow("flooded", PARTITIONS, ids, 2L * shape.producers);
         try (BrokerProcess stock = start(BrokerProcess.builder("wide-stock"), shape);
                 BrokerProcess guarded = start(Guarded.broker("wide-guarded"), shape);
-                DayFlood ofStock = new DayFlood(stock, 2L * shape.producers);
-                DayFlood ofGuarded = new DayFlood(guarded, 2L * shape.producers)) {
+                DayFlood ofStock = new DayFlood(stock, day);
+                DayFlood ofGuarded = new DayFlood(guarded, day)) {
             return measure(shape, stock, ofStock::send, guarded, ofGuarded::send);
         }
     }

@@ -148,7 +148,7 @@ class HeapStore {
                 // This flood warms the compiler up, and pushes the rest of the first one to disk.
                 growAndExpire(side, "warm-up", Ids.RANDOM, 200_000);
             }
-            for (Ids ids : Ids.values()) {
+            for (Ids ids : List.of(Ids.ASCENDING, Ids.RANDOM)) {
                 int entries = (ids == Ids.RANDOM ? 2 : 10) * MILLION / SIZE_DIVISOR;
                 String name = ids.name().toLowerCase(Locale.ROOT);
                 Growth before = growAndExpire(baseline, name, ids, entries);
