@@ -38,7 +38,7 @@ final class BrokerGuards {
         private final Object quotaManagers;
         private final BrokerAdapter adapter;
         private final StartupLog log;
-        /** Null while a broker that started in mode off has had no other mode. */
+        /** The guard, or null if the broker has been in mode off ever since its startup. */
         private volatile BrokerGuard guard;
 
         Broker(Object apis, Object quotaManagers, BrokerAdapter adapter, StartupLog log) {
@@ -53,7 +53,9 @@ final class BrokerGuards {
     private final OldProducers oldProducers;
     private final HeapBudget budget;
     private final NodeQuotas quotas;
-    /** Replaced as a whole, so that requests read it without a lock. */
+    /**
+     * The running brokers. The array is replaced as a whole, so requests read it without a lock.
+     */
     private volatile Broker[] brokers = {};
 
     BrokerGuards(FeatureState features, OldProducers oldProducers, HeapBudget budget, NodeQuotas quotas) {
@@ -63,7 +65,10 @@ final class BrokerGuards {
         this.quotas = quotas;
     }
 
-    /** With ZooKeeper, a broker loads its logs before it has a guard. */
+    /**
+     * Starts the heap budget and the record of known producers for a broker with ZooKeeper. Such a
+     * broker loads its logs before it has a guard.
+     */
     void logsWillLoad(ClassLoader kafka, Map<String, ?> properties) {
         boolean startsEarly = FeatureState.hasZooKeeper(properties)
                 && features.fits(Feature.REQUESTS, kafka, properties)
@@ -85,7 +90,10 @@ final class BrokerGuards {
         }
     }
 
-    /** In any mode, because the broker may have packed before. */
+    /**
+     * Tells the heap budget that the log cleaner will allocate its buffer. This happens in any
+     * mode, because the broker may have packed before.
+     */
     private void expectCleaner(ClassLoader kafka, Map<String, ?> properties) {
         // Only its own hook counts here, so that a broker in mode off runs no self-test unless it
         // has packed.
@@ -94,14 +102,15 @@ final class BrokerGuards {
         }
     }
 
-    /** A broker runs without a guard, although it may have started these for its logs. */
+    /** Stops what {@link #logsWillLoad} may have started, for a broker that gets no guard. */
     private void standBy(Settings settings) {
         oldProducers.stopIfUnused();
         budget.standBy(settings);
     }
 
     /**
-     * A broker has created its KafkaApis, and serves no client yet.
+     * Registers a new broker, and starts its guard unless its mode is off. The broker has just
+     * created its KafkaApis, and serves no client yet.
      *
      * @param quotaManagers identifies the broker in {@link NodeQuotas}
      */
@@ -185,8 +194,9 @@ final class BrokerGuards {
     }
 
     /**
-     * In mode off a broker starts without a guard, so that it needs not even the native library. It
-     * gets one with its first other mode. With KRaft, that may be a stored one.
+     * Applies changed dynamic configs to a broker. A broker that starts in mode off has no guard,
+     * so that it does not need the native library. It gets a guard when its mode first changes.
+     * With KRaft, a mode that is stored in the cluster's metadata counts as such a change.
      */
     private synchronized void change(Broker broker, Settings settings) {
         if (!Arrays.asList(brokers).contains(broker)) {
@@ -214,7 +224,9 @@ final class BrokerGuards {
         brokers = Arrays.stream(brokers).filter(one -> one.apis != apis).toArray(Broker[]::new);
     }
 
-    /** @return null if this Kafka lacks what the heap's budget needs */
+    /**
+     * Returns the adapter for a broker's heap, or null if this Kafka lacks what the budget needs.
+     */
     private HeapAdapter heapOf(BrokerAdapter broker, ClassLoader kafka) {
         Set<Feature> fitting = features.check(Group.LOGS, kafka, broker.properties());
         if (fitting.contains(Feature.CLEANER_BUFFER)) {
@@ -232,8 +244,8 @@ final class BrokerGuards {
     }
 
     /**
-     * The broker has stopped serving. Holds the lock until the guard is closed, so that the next
-     * broker finds its JMX names free.
+     * Closes the guard of a broker that has stopped serving. This method holds the lock until the
+     * guard is closed, so that the next broker finds its JMX names free.
      */
     synchronized void closed(Object apis) {
         try {
@@ -248,7 +260,7 @@ final class BrokerGuards {
         }
     }
 
-    /** The KafkaApis of each broker whose guard sees its requests. */
+    /** Returns the KafkaApis of each broker whose guard sees its requests. */
     List<Object> guardedApis() {
         return Arrays.stream(brokers)
                 .filter(one -> one.guard instanceof Guard)
@@ -256,7 +268,10 @@ final class BrokerGuards {
                 .toList();
     }
 
-    /** Runs for each request, so it takes no lock and allocates nothing. */
+    /**
+     * Returns the guard for a broker's requests, or null if nothing checks them. This method runs
+     * for each request, so it takes no lock and allocates nothing.
+     */
     Guard guardOf(Object apis) {
         Broker broker = brokerOf(apis);
         return broker != null && broker.guard instanceof Guard guard ? guard : null;

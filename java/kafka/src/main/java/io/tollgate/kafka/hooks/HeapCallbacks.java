@@ -21,7 +21,8 @@ import java.util.NavigableMap;
 /**
  * Called by Kafka's logs and their producer state. Public only because Kafka's packages call it. No
  * method runs for a producer whose entry is unpacked, except at the start or the end of a
- * transaction. If a manager has kept Kafka's own map, the budget does not hear of it.
+ * transaction. If a manager has kept Kafka's own map, no {@link TrackedLog} counts its entries, so
+ * these methods do not call the {@link HeapBudget} for it.
  */
 public final class HeapCallbacks {
     /** The header of a record batch. */
