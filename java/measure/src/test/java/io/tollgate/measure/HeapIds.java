@@ -79,7 +79,6 @@ class HeapIds {
     @Test
     void cpu() throws Exception {
         BrokerBuilder settings = broker(512).property("producer.id.quota.heap.share", "0.02");
-        List<Double> ratios = new ArrayList<>();
         double[] transactionUs = new double[2];
         List<List<Double>> loadUs = List.of(new ArrayList<>(), new ArrayList<>());
         try (BrokerProcess stock = broker(512).start();
@@ -91,7 +90,6 @@ class HeapIds {
                 double ofStock = turnUs(stock, onStock);
                 double ofGuarded = turnUs(guarded, onGuarded);
                 if (turn >= 0) {
-                    ratios.add(ofGuarded / ofStock);
                     transactionUs[0] += ofStock / TURNS;
                     transactionUs[1] += ofGuarded / TURNS;
                 }
@@ -106,7 +104,7 @@ class HeapIds {
         List<Double> loads = loadUs.stream()
                 .map(times -> times.stream().sorted().toList().get(LOADS / 2))
                 .toList();
-        double transaction = Ratio.of(ratios).median();
+        double transaction = transactionUs[1] / transactionUs[0];
         double load = loads.get(1) / loads.get(0);
         DocsPart.show(List.of(
                 List.of("CPU time for each ID, \u00b5s", "stock", "guarded", "ratio", "aim"),
