@@ -239,7 +239,9 @@ class SmallFollowers {
                 "a follower with a budget of %,d KiB %s: at most %,d KiB of state; %s",
                 budget >> 10, what, watch.mostBytes() >> 10, Packing.describe(broker));
         Eventually.assertEquals(FLOOD + 1L, broker::producerIdCount);
-        Eventually.assertAtLeast(FLOOD - budget / ENTRY_BYTES, () -> Guarded.total(broker, "PackedEntries"));
+        // Each retry that unpacked an entry has added room for one more, beyond the budget.
+        long mostUnpacked = budget / ENTRY_BYTES + Guarded.total(broker, "Unpacked");
+        Eventually.assertAtLeast(FLOOD - mostUnpacked, () -> Guarded.total(broker, "PackedEntries"));
         Eventually.assertContains("WARN Tollgate packs producers: ", broker::log);
         if (id == PACKS) {
             // A writer helps to pack only an eighth above the budget.
