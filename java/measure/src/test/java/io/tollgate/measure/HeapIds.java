@@ -108,8 +108,8 @@ class HeapIds {
         double load = loads.get(1) / loads.get(0);
         DocsPart.show(List.of(
                 List.of("CPU time for each ID, \u00b5s", "stock", "guarded", "ratio", "aim"),
-                row("a transaction", transactionUs[0], transactionUs[1], transaction, "1.1"),
-                row("a coordinator's load", loads.get(0), loads.get(1), load, "1.3")));
+                row("a transaction", transactionUs[0], transactionUs[1], "1.1"),
+                row("a coordinator's load", loads.get(0), loads.get(1), "1.3")));
         String text = format(
                 "A transaction takes %.2f times the stock broker's CPU time, and a coordinator's load %.2f times.",
                 transaction, load);
@@ -130,8 +130,8 @@ class HeapIds {
         return CpuTime.nanosSinceStart(broker, LOAD_THREADS) / 1e3 / job.ids();
     }
 
-    private static List<String> row(String name, double stock, double guarded, double ratio, String aim) {
-        return List.of(name, format("%.1f", stock), format("%.1f", guarded), format("%.2f", ratio), aim);
+    private static List<String> row(String name, double stock, double guarded, String aim) {
+        return List.of(name, format("%.1f", stock), format("%.1f", guarded), format("%.2f", guarded / stock), aim);
     }
 
     private static BrokerBuilder broker(int heapMb) {
