@@ -239,7 +239,8 @@ class SmallFollowers {
                 "a follower with a budget of %,d KiB %s: at most %,d KiB of state; %s",
                 budget >> 10, what, watch.mostBytes() >> 10, Packing.describe(broker));
         Eventually.assertEquals(FLOOD + 1L, broker::producerIdCount);
-        // Each retry that unpacked an entry has added room for one more, beyond the budget.
+        // Producers that keep writing may stay unpacked beyond the budget. So the agent allows one
+        // more unpacked entry for each that it had to unpack, as for the retries of earlier tests.
         long mostUnpacked = budget / ENTRY_BYTES + Guarded.total(broker, "Unpacked");
         Eventually.assertAtLeast(FLOOD - mostUnpacked, () -> Guarded.total(broker, "PackedEntries"));
         Eventually.assertContains("WARN Tollgate packs producers: ", broker::log);
