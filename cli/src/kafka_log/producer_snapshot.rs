@@ -15,6 +15,11 @@ const ENTRY_BYTES: usize = 46;
 const VERSION: i16 = 1;
 const NO_PRODUCER_ID: i64 = -1;
 
+/// The most entries that every Kafka loads from a snapshot (`MessageUtil.MAX_ARRAY_LENGTH`). The
+/// [`LIMITED_VERSIONS`] take a longer one for corrupt, and delete it.
+pub const MAX_ENTRIES: u64 = 1_000_000;
+pub const LIMITED_VERSIONS: &str = "Kafka 4.2.2, 4.3.2, 4.4.0 and the candidates of 3.9.3";
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ProducerEntry {
     pub producer_id: i64,
@@ -56,6 +61,11 @@ pub(super) type Fault = (FindingKind, u64, String);
 
 fn unreadable(error: &io::Error) -> Fault {
     (FindingKind::Unreadable, 0, format!("The snapshot can't be read: {error}."))
+}
+
+/// Whether the file has room for over [`MAX_ENTRIES`], including the agent's [`Marker`].
+pub fn is_too_long(path: &Path) -> bool {
+    fs::metadata(path).is_ok_and(|file| file.len() > HEAD_BYTES as u64 + MAX_ENTRIES * ENTRY_BYTES as u64)
 }
 
 /// The entries of a snapshot in memory.

@@ -4,15 +4,19 @@
 //! loads the agent's files, and leaves on disk what does not fit. All figures are for a start
 //! without the agent, except for [`WithAgent`] and the packed entries. Both starts then load the
 //! [`TransactionalIds`], which must fit beside the entries.
+//!
+//! A start without the agent may also have to [`Replay`] a log, which drops no expired entry.
 
 pub mod id_room;
 mod removal;
+mod replay;
 mod transactional_ids;
 
 use serde::Serialize;
 
 use self::id_room::{IdRoom, least_heap};
 use self::removal::Removal;
+use self::replay::Replay;
 use self::transactional_ids::TransactionalIds;
 use crate::advise::input::broker::Broker;
 use crate::advise::scan::coordinator::Coordinator;
@@ -48,7 +52,7 @@ struct EntryCounts {
     recovery_threads: u64,
     /// Those of the largest partitions, one for each thread and directory.
     entries_read_at_once: u64,
-    /// Entries with an open transaction or with a time in the future.
+    /// Entries with an open transaction or with a time in the future, and those of a replay.
     entries_not_expiring: u64,
     entries_in_transaction: u64,
     /// Entries that only the agent's files have. No other count includes them.
@@ -64,7 +68,8 @@ impl EntryCounts {
         let choice = |(index, &expiration_ms): (usize, &u64)| {
             let entries = on_disk.sum(|it| it.kept[index]);
             let peak_heap_bytes = on_disk.peak_bytes(threads, |it| it.kept[index]);
-            Choice { expiration_ms, entries, heap_bytes: heap_bytes(entries), peak_heap_bytes }
+            let heap_bytes = on_disk.kept_bytes(|it| it.kept[index]);
+            Choice { expiration_ms, entries, heap_bytes, peak_heap_bytes }
         };
         Self {
             at_ms: on_disk.at_ms,
@@ -81,6 +86,11 @@ impl EntryCounts {
     }
 }
 
+/// The number of entries with one batch that take so much heap. Replayed entries can be larger.
+fn as_small_entries(bytes: f64) -> u64 {
+    (bytes / heap_bytes(1)).ceil() as u64
+}
+
 /// The part of a heap that entries may take.
 fn room(heap_bytes: f64, cleaner_bytes: f64) -> f64 {
     ((heap_bytes - BROKER_BYTES) * HEAP_SHARE - cleaner_bytes).max(0.0)
@@ -89,6 +99,11 @@ fn room(heap_bytes: f64, cleaner_bytes: f64) -> f64 {
 /// The least heap that has this much [`room`].
 fn heap_with_room(room_bytes: f64, cleaner_bytes: f64) -> f64 {
     (room_bytes + cleaner_bytes) / HEAP_SHARE + BROKER_BYTES
+}
+
+/// Whether the agent may pack at a start. It loads its files in any mode, and may pack for that.
+fn agent_packs(broker: &Broker, on_disk: &EntryCounts) -> bool {
+    broker.budget_off.is_none() || on_disk.packed_entries > 0
 }
 
 /// A start with the agent, which keeps all entries.
@@ -151,22 +166,46 @@ pub struct Restart {
     entries_can_fit: bool,
     transactional_ids: TransactionalIds,
     removal: Removal,
+    /// `None` if every Kafka can load the snapshots.
+    replay: Option<Replay>,
 }
 
 impl Restart {
     pub fn new(found: &OnDisk, coordinator: &Coordinator, broker: &Broker, budget: Option<Budget>) -> Self {
+        let without_replay = Self::of_entries(found, coordinator, broker, budget);
+        let partitions = found.partitions_to_replay();
+        if partitions == 0 {
+            return without_replay;
+        }
+        let found = found.after_replays();
+        let mut restart = Self::of_entries(&found, coordinator, broker, budget);
+        restart.replay = Some(Replay::new(partitions, found.sum(|it| it.replayed), &without_replay));
+        restart.entries_after_clean_stop = without_replay.entries_after_clean_stop;
+        // The agent loads a snapshot of any length.
+        if agent_packs(broker, &restart.on_disk) {
+            restart.with_agent = without_replay.with_agent;
+        }
+        restart
+    }
+
+    fn of_entries(
+        found: &OnDisk,
+        coordinator: &Coordinator,
+        broker: &Broker,
+        budget: Option<Budget>,
+    ) -> Self {
         let broker_heap_bytes = budget.map(|budget| budget.broker_heap_bytes);
         let cleaner_bytes = broker.budget_settings.cleaner_bytes as f64;
         let on_disk = EntryCounts::new(found, broker.recovery_threads);
         let (unchanged, shortest) = (on_disk.choices[0], on_disk.choices[on_disk.choices.len() - 1]);
         let least_peak_bytes = found.peak_bytes(broker.recovery_threads, |it| it.not_expiring);
-        // The agent loads its files in any mode, and may pack for that.
-        let agent_packs = broker.budget_off.is_none() || on_disk.packed_entries > 0;
+        let least_kept = as_small_entries(found.kept_bytes(|it| it.not_expiring));
+        let agent_packs = agent_packs(broker, &on_disk);
         let ids = IdRoom {
             coordinator,
             settings: broker.budget_settings,
             has_budget: agent_packs,
-            entries: unchanged.entries,
+            entries: as_small_entries(unchanged.heap_bytes),
             packed_entries: on_disk.packed_entries,
             open_entries: on_disk.entries_in_transaction,
         };
@@ -175,9 +214,11 @@ impl Restart {
             broker_heap_bytes.map(|heap| cleaner_fits(heap, broker.budget_settings.cleaner_bytes));
         let entries_can_fit = cleaner_fits == Some(true)
             && broker_heap_bytes.is_some_and(|heap| least_peak_bytes <= room(heap));
-        let ids_can_fit = |heap: u64| ids.fits_beside(heap, on_disk.entries_not_expiring);
+        let ids_can_fit = |heap: u64| ids.fits_beside(heap, least_kept);
         let setting = broker_heap_bytes.filter(|heap| entries_can_fit && ids_can_fit(*heap)).map(|heap| {
-            let fits = |it: &&Choice| it.peak_heap_bytes <= room(heap) && ids.fits_beside(heap, it.entries);
+            let fits = |it: &&Choice| {
+                it.peak_heap_bytes <= room(heap) && ids.fits_beside(heap, as_small_entries(it.heap_bytes))
+            };
             match on_disk.choices.iter().find(fits) {
                 Some(choice) => (choice.expiration_ms, 0),
                 None => (shortest.expiration_ms, shortest.expiration_ms),
@@ -200,7 +241,7 @@ impl Restart {
             .map(|budget| budget.snapshot_entries + on_disk.entries_in_transaction)
             .filter(|entries| !is_stopped_cleanly && *entries < on_disk.entries_on_disk);
         // If the entries alone are too many, that says nothing about the IDs.
-        let staying = if entries_can_fit { on_disk.entries_not_expiring } else { 0 };
+        let staying = if entries_can_fit { least_kept } else { 0 };
         let heap_for_entries = heap_with_room(unchanged.peak_heap_bytes, cleaner_bytes) as u64;
         let fit = broker_heap_bytes.map(|heap| ids.fit(heap, staying, heap_for_entries));
         let mut least_broker_heap_bytes = heap_with_room(least_peak_bytes, cleaner_bytes);
@@ -224,6 +265,7 @@ impl Restart {
             entries_can_fit,
             transactional_ids: TransactionalIds::new(coordinator, fit.as_ref()),
             removal: Removal::new(found, is_stopped_cleanly),
+            replay: None,
         }
     }
 
@@ -260,6 +302,9 @@ impl Restart {
             thousands(self.on_disk.entries_on_disk),
             heap_size(self.heap_bytes)
         ));
+        if let Some(replay) = &self.replay {
+            replay.report(report);
+        }
         if self.on_disk.packed_entries > 0 {
             report.paragraph(format!(
                 "It forgets the packed entries, {} more. A restart with the agent loads them, in any mode.",
@@ -359,7 +404,10 @@ impl Restart {
 
     fn larger_heap(&self, report: &mut Report) {
         let (staying, read) = (self.on_disk.entries_not_expiring, self.on_disk.entries_read_at_once);
-        let why = if staying >= read {
+        let replayed = self.replay.as_ref().map_or(0, |replay| replay.entries);
+        let why = if replayed > 0 {
+            format!("a replay of the log keeps {} entries, expired or not", thousands(replayed))
+        } else if staying >= read {
             format!("{} entries have a time in the future or an open transaction", thousands(staying))
         } else {
             let plural = if read > self.on_disk.largest_partition_entries { "s" } else { "" };
@@ -373,5 +421,11 @@ impl Restart {
             "No expiration makes them fit into the heap: {why}. Give the broker at least -Xmx{mib}m, and run this \
              command again with that --heap."
         ));
+        if replayed > 0 {
+            report.paragraph(
+                "The next restart can replay the log again. So keep that heap until this command says that the old \
+                 one fits.",
+            );
+        }
     }
 }

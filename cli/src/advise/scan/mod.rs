@@ -121,7 +121,8 @@ impl Scan {
     /// A leftover has no `partition`: it counts only for a restart.
     fn add(&mut self, directory: usize, partition: Option<Partition>, reading: Reading<'_>) {
         let (one_in, now_ms) = (reading.producers.one_in(), Timestamp::now().as_millisecond());
-        self.on_disk.add_partition(directory, reading.producers.iter(), one_in, now_ms);
+        let has_snapshot = reading.has_snapshot();
+        self.on_disk.add_partition(directory, &reading.producers, reading.may_be_replayed(), now_ms);
         self.on_disk.has_unseen_packed |=
             reading.lacks_packed_file || (reading.has_packed_file && one_in > 1);
         let Some(partition) = partition else { return self.findings.merge(reading.findings.skips()) };
@@ -138,7 +139,7 @@ impl Scan {
         self.producers.merge(reading.producers);
         self.findings.merge(reading.findings);
         self.segments += reading.segments;
-        self.snapshots += u64::from(reading.has_snapshot);
+        self.snapshots += u64::from(has_snapshot);
         self.packed_files += u64::from(reading.has_packed_file);
         self.bytes += reading.bytes;
     }

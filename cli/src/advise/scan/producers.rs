@@ -22,6 +22,7 @@ const PERIOD_BYTES: usize = 8;
 
 /// A producer ID in one partition, or in all. Times are seconds since 1970.
 #[derive(Clone, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct Producer {
     /// First and last use of each period without a pause, in order.
     pub periods: Vec<(u32, u32)>,
@@ -41,6 +42,8 @@ pub struct Producer {
     /// In one partition: only the agent's file has the entry, so only a start with the agent loads
     /// it.
     pub is_packed: bool,
+    /// In one partition: it has a batch that Kafka replays if it rejects a snapshot as too long.
+    pub is_replayed: bool,
 }
 
 impl Producer {

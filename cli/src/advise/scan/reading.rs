@@ -14,7 +14,7 @@ use super::producers::{Memory, Producers};
 use crate::advise::census::counts::{Counts, LastUses, Summary};
 use crate::advise::census::period::Span;
 use crate::advise::times::{HOUR_MS, OddTime, interpret, seconds};
-use crate::kafka_log::producer_snapshot::{self, Marker, ProducerEntry};
+use crate::kafka_log::producer_snapshot::{self, MAX_ENTRIES, Marker, ProducerEntry};
 use crate::kafka_log::{BatchHeader, File, Finding, FindingKind, Item, PartitionFiles, Segment, packed};
 
 /// Where transactions write the offsets of consumers. A batch there always has the sequence number
@@ -53,10 +53,15 @@ pub struct Reading<'a> {
     now_ms: i64,
     /// A start takes the entries of earlier batches from the snapshot.
     replayed_from: i64,
+    /// The offset of the snapshot whose entries were read.
+    snapshot_offset: Option<u64>,
+    /// Where Kafka's replay begins if it rejects a snapshot as too long.
+    fallback_offset: i64,
     next_offset: i64,
     /// The time of the latest batch whose predecessor is gone.
     gap_ms: Option<i64>,
-    pub has_snapshot: bool,
+    /// That snapshot has over [`MAX_ENTRIES`].
+    has_long_snapshot: bool,
     /// The snapshot names a file of the agent, and that could be read.
     pub has_packed_file: bool,
     /// It names one that could not be read, and whose entries may not have expired.
@@ -84,9 +89,11 @@ impl<'a> Reading<'a> {
             batches: Batches::default(),
             now_ms: Timestamp::now().as_millisecond(),
             replayed_from: i64::MIN,
+            snapshot_offset: None,
+            fallback_offset: i64::MIN,
             next_offset: 0,
             gap_ms: None,
-            has_snapshot: false,
+            has_long_snapshot: false,
             has_packed_file: false,
             lacks_packed_file: false,
             newest_in_snapshot_ms: None,
@@ -96,8 +103,12 @@ impl<'a> Reading<'a> {
             segments: 0,
             bytes: 0,
         };
-        reading.has_snapshot =
-            files.snapshots.iter().rev().any(|file| reading.snapshot(file, is_stopped_cleanly));
+        let snapshot = files.snapshots.iter().rev().find(|file| reading.snapshot(file, is_stopped_cleanly));
+        reading.snapshot_offset = snapshot.map(|file| file.offset);
+        reading.has_long_snapshot = snapshot.is_some_and(|file| producer_snapshot::is_too_long(&file.path));
+        if let Some(fallback) = reading.fallback(is_stopped_cleanly) {
+            reading.fallback_offset = fallback.offset.cast_signed();
+        }
         for (offset, path) in &files.packed {
             if files.snapshots.binary_search_by_key(offset, |file| file.offset).is_err() {
                 reading.unnamed_file(path);
@@ -107,6 +118,36 @@ impl<'a> Reading<'a> {
             reading.segment(file, files.segments[..index].last());
         }
         reading
+    }
+
+    pub fn has_snapshot(&self) -> bool {
+        self.snapshot_offset.is_some()
+    }
+
+    /// Returns the newest snapshot that every Kafka can start from.
+    ///
+    /// A start deletes the snapshots at which no segment begins, except for that of a clean stop.
+    fn fallback(&self, is_stopped_cleanly: bool) -> Option<&'a File> {
+        self.files.snapshots.iter().rev().find(|file| {
+            let was_read = self.snapshot_offset == Some(file.offset);
+            let begins_segment =
+                self.files.segments.binary_search_by_key(&file.offset, |it| it.offset).is_ok();
+            let stays = begins_segment || (was_read && is_stopped_cleanly);
+            let is_whole = || was_read || matches!(producer_snapshot::read(&file.path, |_| {}), Ok(Some(_)));
+            stays && !producer_snapshot::is_too_long(&file.path) && is_whole()
+        })
+    }
+
+    /// Whether a start may meet a snapshot of over [`MAX_ENTRIES`]. That is the newest one, or the
+    /// one that a recovery writes and then loads.
+    pub fn may_be_replayed(&self) -> bool {
+        let one_in = self.producers.one_in();
+        let recovered =
+            self.producers.iter().filter(|it| it.is_replayed || (it.entry.is_some() && !it.is_packed));
+        // A count from a sample can be a little too low.
+        let limit = if one_in > 1 { MAX_ENTRIES - MAX_ENTRIES / 100 } else { MAX_ENTRIES };
+        self.has_long_snapshot
+            || (recovered.count() as u64 * one_in > limit && self.producers.iter().any(|it| it.is_replayed))
     }
 
     /// Returns whether it could be read.
@@ -220,6 +261,7 @@ impl<'a> Reading<'a> {
         let follows_gap = self.gap_ms > Some(time_ms.saturating_sub_unsigned(self.options.expiration_ms));
         self.producers.update(header.producer_id, self.topic, |producer| {
             producer.batch(header, seconds(time_ms), self.files.topic != OFFSETS, follows_gap);
+            producer.is_replayed |= header.base_offset >= self.fallback_offset;
             if header.base_offset >= self.replayed_from {
                 producer.entry = Some(Entry::of_batch(header));
                 producer.is_packed = false;
