@@ -423,8 +423,8 @@ impl Restart {
         ));
         if replayed > 0 {
             report.paragraph(
-                "The next restart can replay the log again. So keep that heap until this command says that the old \
-                 one fits.",
+                "The next restart can replay the log again, most of all after a crash. So keep that heap until this \
+                 command says of the running broker that the old one fits.",
             );
         }
     }
