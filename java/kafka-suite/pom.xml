@@ -5,7 +5,7 @@
 
   <groupId>io.tollgate</groupId>
   <artifactId>kafka-suite</artifactId>
-  <version>0.1.0</version>
+  <version>0</version>
   <packaging>pom</packaging>
   <name>Apache Kafka's own tests</name>
   <description>The class path of these tests. Nothing is built here.</description>

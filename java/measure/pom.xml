@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.tollgate</groupId>
     <artifactId>tollgate-parent</artifactId>
-    <version>0.1.0</version>
+    <version>${revision}</version>
   </parent>
 
   <artifactId>tollgate-measure</artifactId>

@@ -6,7 +6,7 @@
 
   <groupId>io.tollgate</groupId>
   <artifactId>tollgate-deploy-test</artifactId>
-  <version>0.1.0</version>
+  <version>0</version>
   <packaging>pom</packaging>
 
   <dependencies>

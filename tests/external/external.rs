@@ -5,3 +5,4 @@ mod examples;
 mod header;
 mod program;
 mod third_party;
+mod version;

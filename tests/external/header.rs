@@ -31,14 +31,6 @@ const SOURCES: [&str; 24] = [
     "dispatch.rs",
 ];
 
-/// Returns the version of the crate `tollgate`, which need not be that of the workspace.
-fn library_version() -> String {
-    let manifest = fs::read_to_string(root().join("Cargo.toml")).expect("Cargo.toml");
-    let mut package = manifest.lines().skip_while(|line| *line != "[package]");
-    let version = package.find_map(|line| line.strip_prefix("version = ")).expect("the crate has a version");
-    version.trim_matches('"').to_owned()
-}
-
 fn generated() -> String {
     let config = cbindgen::Config::from_file(root().join("cbindgen.toml")).expect("cbindgen.toml");
     let mut builder = cbindgen::Builder::new().with_config(config);
@@ -47,7 +39,7 @@ fn generated() -> String {
     }
     let mut header = Vec::new();
     builder.generate().expect("src/ffi can be put into C").write(&mut header);
-    String::from_utf8(header).expect("a header is UTF-8").replace("@VERSION@", &library_version())
+    String::from_utf8(header).expect("a header is UTF-8").replace("@VERSION@", env!("CARGO_PKG_VERSION"))
 }
 
 #[test]

@@ -21,10 +21,14 @@ public final class BuildTree {
         return classes().getParent();
     }
 
-    /** @return {@code java/it/target/classes} or {@code java/it/target/tollgate-it-0.1.0.jar} */
+    /** @return {@code java/it/target/classes} or {@code java/it/target/tollgate-it-VERSION.jar} */
     static Path classes() {
         try {
-            return Path.of(BuildTree.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+            return Path.of(BuildTree.class
+                    .getProtectionDomain()
+                    .getCodeSource()
+                    .getLocation()
+                    .toURI());
         } catch (URISyntaxException e) {
             throw new IllegalStateException(e);
         }
@@ -66,13 +70,17 @@ public final class BuildTree {
     public static List<Path> brokerJars(String version) {
         Path home = itTarget().resolve("broker-" + version);
         try (Stream<Path> files = Files.list(home)) {
-            List<Path> jars = files.filter(f -> f.toString().endsWith(".jar")).sorted().toList();
+            List<Path> jars =
+                    files.filter(f -> f.toString().endsWith(".jar")).sorted().toList();
             if (jars.isEmpty()) {
                 throw new IllegalStateException("no jars in " + home);
             }
             return jars;
         } catch (IOException e) {
-            throw new IllegalStateException("Kafka " + version + " has not been fetched: " + home + " is missing (scripts/broker-jars " + version + ")", e);
+            throw new IllegalStateException(
+                    "Kafka " + version + " has not been fetched: " + home + " is missing (scripts/broker-jars "
+                            + version + ")",
+                    e);
         }
     }
 }
