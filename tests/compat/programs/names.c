@@ -36,5 +36,10 @@ int main(void) {
     (void)tollgate_bloom_filter_save; (void)tollgate_bloom_filter_restore_file;
     (void)tollgate_windowed_rate_new; (void)tollgate_gcra_new; (void)tollgate_token_bucket_new;
     (void)tollgate_dispatch_estimator_new; (void)tollgate_dispatch_estimator_average;
-    (void)TOLLGATE_NO_KEY_LIMIT;
+    (void)tollgate_dispatch_estimator_record_push; (void)tollgate_dispatch_estimator_entries_to_read;
+    (void)tollgate_bloom_filter_insert_many; (void)tollgate_bloom_filter_contains_many;
+    (void)tollgate_bloom_filter_new_with; (void)tollgate_key_limiter_check_many;
+    (void)tollgate_decision_retry_after_ms;
+    (void)TOLLGATE_NO_KEY_LIMIT; (void)TOLLGATE_MAX_TIME_MS; (void)TOLLGATE_KIND_FAULT;
+    (void)TOLLGATE_REASON_OVERFLOW;
 }

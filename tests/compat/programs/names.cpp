@@ -36,7 +36,7 @@ struct KeyLimiter : tollgate::KeyLimiter {
     using Base::check, Base::insert, Base::is_active, Base::forget, Base::reset, Base::set_quota,
     Base::set_key_limit, Base::set_default_quota, Base::set_default_key_limit, Base::usage,
     Base::for_each_tenant, Base::tenants, Base::memory_bytes, Base::refused_for_room, Base::save,
-    Base::restore_file;
+    Base::restore_file, Base::check_many;
 };
 
 struct KeyLimiterConfig : tollgate::KeyLimiterConfig {
@@ -46,12 +46,22 @@ struct KeyLimiterConfig : tollgate::KeyLimiterConfig {
 
 struct LayeredBloomFilter : tollgate::LayeredBloomFilter {
     using Base = tollgate::LayeredBloomFilter;
-    using Base::insert, Base::contains, Base::lost_keys, Base::save, Base::restore_file;
+    using Base::insert, Base::contains, Base::lost_keys, Base::save, Base::restore_file,
+    Base::insert_many, Base::contains_many;
 };
 
 struct DispatchEstimator : tollgate::DispatchEstimator {
     using Base = tollgate::DispatchEstimator;
-    using Base::average;
+    using Base::average, Base::record_push, Base::entries_to_read;
 };
+
+struct BloomFilterConfig : tollgate::BloomFilterConfig {
+    using Base = tollgate::BloomFilterConfig;
+    using Base::max_memory_bytes;
+};
+
+constexpr auto retry_after = &tollgate::Decision::retry_after;
+constexpr auto fault = tollgate::Kind::Fault;
+constexpr auto overflow = tollgate::Refusal::Overflow;
 
 int main() {}

@@ -3,7 +3,9 @@ import java.util.Arrays;
 
 /** The names that the manual shows outside its programs. It prints those that are missing. */
 class Demo {
-    static final Object[] OTHERS = {Tollgate.NO_KEY_LIMIT, WindowedRate.class, Gcra.class, TokenBucket.class};
+    static final Object[] OTHERS = {
+        Tollgate.NO_KEY_LIMIT, Tollgate.MAX_TIME_MS, Refusal.OVERFLOW, WindowedRate.class, Gcra.class, TokenBucket.class
+    };
 
     public static void main(String[] arguments) {
         has(TollgateConfig.Builder.class, "windowMs layers defaultKeyLimit defaultQuota limiter maxThrottleMs "
@@ -16,11 +18,12 @@ class Demo {
                 + "sources ignoredSources refusedForMemory sweep");
         has(Principal.class, "name");
         has(KeyLimiter.class, "check insert isActive forget reset setQuota setKeyLimit setDefaultQuota "
-                + "setDefaultKeyLimit usage forEachTenant tenants memoryBytes refusedForRoom save");
+                + "setDefaultKeyLimit usage forEachTenant tenants memoryBytes refusedForRoom save checkMany");
         has(KeyLimiter.Builder.class, "keyLimit quota maxTenants maxMemoryBytes clock restore restoreFile");
-        has(LayeredBloomFilter.class, "insert contains lostKeys save snapshot");
-        has(LayeredBloomFilter.Builder.class, "clock restore restoreFile");
-        has(DispatchEstimator.class, "average");
+        has(LayeredBloomFilter.class, "insert contains lostKeys save snapshot insertMany containsMany");
+        has(LayeredBloomFilter.Builder.class, "maxMemoryBytes clock restore restoreFile");
+        has(DispatchEstimator.class, "average recordPush entriesToRead");
+        has(Decision.class, "retryAfterMs isFault");
     }
 
     static void has(Class<?> type, String names) {

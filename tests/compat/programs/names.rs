@@ -21,6 +21,7 @@
 //!
 //! [Pinned::track]
 //!
+//! [Decision::Throttled::retry_after_ms] [Refusal::Overflow] [Engine::MAX_TIME_MS]
 //!
 //! [Limiter::TokenBucket] [Limiter::Windowed]
 //!
@@ -30,7 +31,7 @@
 //! [KeyLimiter::reset] [KeyLimiter::set_quota] [KeyLimiter::set_key_limit]
 //! [KeyLimiter::set_default_quota] [KeyLimiter::set_default_key_limit] [KeyLimiter::usage]
 //! [KeyLimiter::for_each_tenant] [KeyLimiter::tenants] [KeyLimiter::memory_bytes]
-//! [KeyLimiter::refused_for_room] [KeyLimiter::save]
+//! [KeyLimiter::refused_for_room] [KeyLimiter::save] [KeyLimiter::check_many]
 //!
 //! [KeyLimiterBuilder::key_limit] [KeyLimiterBuilder::quota] [KeyLimiterBuilder::max_tenants]
 //! [KeyLimiterBuilder::max_memory_bytes] [KeyLimiterBuilder::clock] [KeyLimiterBuilder::restore]
@@ -39,7 +40,7 @@
 //! [Refused::reason] [Refused::retry_after]
 //!
 //! [LayeredBloomFilter::insert] [LayeredBloomFilter::contains] [LayeredBloomFilter::lost_keys]
-//! [LayeredBloomFilter::save] [LayeredBloomFilter::snapshot]
+//! [LayeredBloomFilter::save] [LayeredBloomFilter::snapshot] [LayeredBloomFilter::contains_many]
 //!
 //! [LayeredBloomFilterBuilder::clock] [LayeredBloomFilterBuilder::max_memory_bytes]
 //! [LayeredBloomFilterBuilder::restore] [LayeredBloomFilterBuilder::restore_file]

@@ -11,4 +11,8 @@ fn main() {
 
     let bytes = TokenBucket::full(30.0, 60.0, 0).unwrap(); // 30 a second, 60 at once
     assert_eq!(bytes.charge(90.0, 0), 1000); // takes them, and asks for a pause of 1,000 ms
+
+    let estimator = tollgate::rate::DispatchEstimator::new(true); // use the average
+    estimator.record_push(100, 1); // 100 messages in one entry
+    assert_eq!(estimator.entries_to_read(1000, 500), 10); // 1,000 permits, at most 500 entries
 }
