@@ -37,7 +37,7 @@ class LongSnapshotIT {
                 files.snapshot();
             }
             JsonNode advice = advise(broker, temp);
-            assertEquals(IN_LOG, advice.get("entries").asLong());
+            assertEquals(IN_LOG, advice.get("entries").asLong(), 0.01 * IN_LOG);
 
             builder.heapMb((int) Math.ceil(advice.get("least_broker_heap_bytes").asDouble() / MB));
             broker.start();
@@ -49,9 +49,10 @@ class LongSnapshotIT {
         }
     }
 
+    /** With little memory, the tool counts a sample. That is far quicker. */
     private static JsonNode advise(BrokerProcess broker, Path temp) throws Exception {
         String properties = broker.logFile().resolveSibling("server.properties").toString();
-        ToolRun run = ToolRun.of(temp, "advise", "advise", properties, "--memory", "4096", "--json");
+        ToolRun run = ToolRun.of(temp, "advise", "advise", properties, "--memory", "16", "--json");
         assertEquals(0, run.status(), run.errors());
         return new ObjectMapper().readTree(run.output()).get("restart");
     }
