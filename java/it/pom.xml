@@ -16,6 +16,9 @@
   <properties>
     <!-- The broker that the harness runs, copied into target/broker-VERSION. -->
     <broker.version>${kafka.version}</broker.version>
+    <!-- Its build, and the name of that build in kafka-versions.txt. -->
+    <broker.scala>2.13</broker.scala>
+    <broker.name>${broker.version}</broker.name>
     <!-- Also in examples/prometheus and docs/metrics.md. -->
     <jmx-exporter.version>1.0.1</jmx-exporter.version>
     <!-- Limit for all tests of one run. -->
@@ -48,7 +51,7 @@
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka_2.13</artifactId>
+      <artifactId>kafka_${broker.scala}</artifactId>
       <version>${broker.version}</version>
       <scope>runtime</scope>
     </dependency>
@@ -100,7 +103,7 @@
             </goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <outputDirectory>${project.build.directory}/broker-${broker.version}</outputDirectory>
+              <outputDirectory>${project.build.directory}/broker-${broker.name}</outputDirectory>
             </configuration>
           </execution>
           <!-- A client that does not know error 89, for ConfluentClientIT. -->

@@ -93,6 +93,7 @@ public final class KafkaIdList {
     private boolean wantsFinished() {
         @SuppressWarnings("unchecked") // The hook has checked the parameter's type.
         scala.collection.Set<String> states = (scala.collection.Set<String>) filters[1];
-        return states.isEmpty() || FINISHED_STATES.stream().anyMatch(states::contains);
+        // A method reference would name the trait that declares it, which only Scala 2.13 has.
+        return states.isEmpty() || FINISHED_STATES.stream().anyMatch(state -> states.contains(state));
     }
 }
