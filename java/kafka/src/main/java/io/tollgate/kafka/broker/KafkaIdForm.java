@@ -1,21 +1,25 @@
 package io.tollgate.kafka.broker;
 
 import io.tollgate.kafka.ids.IdForm;
+import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.Stream;
 
 /**
  * The {@link IdForm} of Kafka's {@code TransactionMetadata} in any supported version. It works by
  * reflection, because the class moves, and changes from Scala to Java.
  *
- * <p>It copies the object's fields, because Kafka's record in the log lacks some of them.
+ * <p>It copies the object's fields, because Kafka's record in the log lacks some of them. That
+ * includes each <i>unknown</i> field of a primitive type, which a later Kafka may add.
  */
 public final class KafkaIdForm implements IdForm {
     /** The names that the class has in the supported Kafka versions, the newest first. */
@@ -23,7 +27,7 @@ public final class KafkaIdForm implements IdForm {
             "org.apache.kafka.coordinator.transaction.TransactionMetadata",
             "kafka.coordinator.transaction.TransactionMetadata");
 
-    /** The fields that become values, of which each version has some. The first is the time. */
+    /** The known fields that become values, of which each version has some. The first is the time. */
     private static final List<String> VALUES = List.of(
             "txnLastUpdateTimestamp",
             "txnStartTimestamp",
@@ -50,22 +54,44 @@ public final class KafkaIdForm implements IdForm {
     /**
      * A field that becomes a value.
      *
-     * @param choices the objects whose index is the value, or null for a field of a primitive type
+     * @param choices the objects whose index is the value, or null for a field that is a number
      */
     record Value(Field field, List<?> choices) {
+        boolean isKnown() {
+            return VALUES.contains(ScalaNames.inSource(field.getName()));
+        }
+
         long get(Object metadata) throws IllegalAccessException {
-            return choices == null ? field.getLong(metadata) : choices.indexOf(field.get(metadata));
+            if (choices != null) {
+                return choices.indexOf(field.get(metadata));
+            }
+            if (field.getType() == double.class) {
+                return Double.doubleToRawLongBits(field.getDouble(metadata));
+            }
+            if (field.getType() == float.class) {
+                return Float.floatToRawIntBits(field.getFloat(metadata));
+            }
+            return field.getLong(metadata);
         }
 
         void set(Object metadata, long value) throws IllegalAccessException {
+            Class<?> type = field.getType();
             if (choices != null) {
                 field.set(metadata, choices.get((int) value));
-            } else if (field.getType() == long.class) {
+            } else if (type == long.class) {
                 field.setLong(metadata, value);
-            } else if (field.getType() == int.class) {
+            } else if (type == int.class) {
                 field.setInt(metadata, (int) value);
-            } else {
+            } else if (type == short.class) {
                 field.setShort(metadata, (short) value);
+            } else if (type == byte.class) {
+                field.setByte(metadata, (byte) value);
+            } else if (type == char.class) {
+                field.setChar(metadata, (char) value);
+            } else if (type == float.class) {
+                field.setFloat(metadata, Float.intBitsToFloat((int) value));
+            } else {
+                field.setDouble(metadata, Double.longBitsToDouble(value));
             }
         }
     }
@@ -94,7 +120,6 @@ public final class KafkaIdForm implements IdForm {
     }
 
     KafkaIdForm(Class<?> type) throws ReflectiveOperationException {
-        requireKnownFields(type);
         name = Reflection.field(type, "transactionalId");
         lock = Reflection.field(type, "lock");
         state = Reflection.field(type, "state");
@@ -107,11 +132,9 @@ public final class KafkaIdForm implements IdForm {
         boolean isJava = pending.getType() == Optional.class;
         nonePending = isJava ? Optional.empty() : scala.Option.empty();
         deadPending = isJava ? Optional.of(stateOf(DEAD_STATE)) : scala.Option.apply(stateOf(DEAD_STATE));
-        for (String field : VALUES) {
-            if (Arrays.stream(type.getDeclaredFields())
-                    .anyMatch(one -> one.getName().equals(field))) {
-                values.add(valueOf(Reflection.field(type, field)));
-            }
+        for (Field field : valueFields(type)) {
+            field.setAccessible(true);
+            values.add(valueOf(field));
         }
         constructor = type.getConstructors()[0];
         List<Class<?>> types = List.of(constructor.getParameterTypes());
@@ -119,15 +142,30 @@ public final class KafkaIdForm implements IdForm {
         partitionsArgument = types.indexOf(scala.collection.mutable.Set.class);
     }
 
-    private static void requireKnownFields(Class<?> type) throws NoSuchFieldException {
+    /**
+     * Returns the fields that become values: the known ones in their order, and then the others.
+     *
+     * @throws NoSuchFieldException if an unknown field holds an object, which packing would lose
+     */
+    private static List<Field> valueFields(Class<?> type) throws NoSuchFieldException {
+        Map<Integer, Field> known = new TreeMap<>();
+        List<Field> unknown = new ArrayList<>();
         for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
             for (Field field : owner.getDeclaredFields()) {
-                boolean isKnown = VALUES.contains(field.getName()) || REBUILT.contains(field.getName());
-                if (!isKnown && !Modifier.isStatic(field.getModifiers())) {
-                    throw new NoSuchFieldException(type.getName() + " has the unknown field " + field.getName());
+                String name = ScalaNames.inSource(field.getName());
+                if (Modifier.isStatic(field.getModifiers()) || REBUILT.contains(name)) {
+                    continue;
+                }
+                if (VALUES.contains(name) && !known.containsKey(VALUES.indexOf(name))) {
+                    known.put(VALUES.indexOf(name), field);
+                } else if (field.getType().isPrimitive()) {
+                    unknown.add(field);
+                } else {
+                    throw new NoSuchFieldException(type.getName() + " has the unknown field " + name);
                 }
             }
         }
+        return Stream.concat(known.values().stream(), unknown.stream()).toList();
     }
 
     private Object stateOf(int number) throws ReflectiveOperationException {
@@ -153,8 +191,8 @@ public final class KafkaIdForm implements IdForm {
     /** Returns an argument for the constructor. The ID's own value replaces it afterwards. */
     private Object placeholderOf(Class<?> type) {
         if (type.isPrimitive()) {
-            // Reflection widens it to the parameter's type.
-            return (short) 0;
+            // A new array has its type's zero.
+            return Array.get(Array.newInstance(type, 1), 0);
         }
         if (type == state.getType()) {
             return finishedStates.get(0);

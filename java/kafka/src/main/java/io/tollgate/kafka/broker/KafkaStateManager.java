@@ -18,7 +18,7 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 public record KafkaStateManager(Object manager) {
     /** The field in which a {@code Pool} keeps its map, up to Kafka 4.0. */
-    public static final String POOL_FIELD = "kafka$utils$Pool$$pool";
+    public static final String POOL_FIELD = "pool";
 
     /** Returns what the load is to use in place of its new map or {@code Pool}. */
     public static Object install(Object kafkas, IdMap map) throws ReflectiveOperationException {

@@ -36,8 +36,7 @@ final class Reflection {
     private static Field findField(Class<?> type, String name) throws NoSuchFieldException {
         for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
             for (Field field : owner.getDeclaredFields()) {
-                // Scala gives some fields a prefix.
-                if (field.getName().equals(name) || field.getName().endsWith("$$" + name)) {
+                if (ScalaNames.inSource(field.getName()).equals(name)) {
                     return field;
                 }
             }

@@ -58,7 +58,7 @@ final class CoordinatorHook implements Hook {
                 "config",
                 "time",
                 "scheduler")) {
-            require(manager.hasField(field), manager.name() + "." + field + " is missing");
+            manager.sourceField(field);
         }
         List<KafkaClassFile.Call> calls = manager.calls();
         requireOneNewMap(manager, calls);
@@ -87,7 +87,7 @@ final class CoordinatorHook implements Hook {
                 .toList();
         require(created.size() == 1, manager.name() + "." + LOAD + " does not create one known map");
         if (created.get(0).equals(MAPS.get(0))) {
-            manager.other(POOL).field(KafkaStateManager.POOL_FIELD, "java.util.concurrent.ConcurrentMap");
+            manager.other(POOL).sourceField(KafkaStateManager.POOL_FIELD);
         }
     }
 

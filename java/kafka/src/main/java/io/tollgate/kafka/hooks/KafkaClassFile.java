@@ -9,6 +9,7 @@ import static net.bytebuddy.matcher.ElementMatchers.takesArgument;
 import static net.bytebuddy.matcher.ElementMatchers.takesNoArguments;
 
 import io.tollgate.kafka.broker.Generation;
+import io.tollgate.kafka.broker.ScalaNames;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -120,6 +121,12 @@ final class KafkaClassFile {
 
     boolean hasField(String name) {
         return !type.getDeclaredFields().filter(named(name)).isEmpty();
+    }
+
+    /** Requires a field that the agent finds by its {@linkplain ScalaNames name in the source}. */
+    void sourceField(String name) throws Unsupported {
+        boolean isDeclared = fields().stream().map(ScalaNames::inSource).anyMatch(name::equals);
+        require(isDeclared ? List.of() : List.of(name() + "." + name));
     }
 
     /** Requires a field that advice or reflection uses. */

@@ -7,7 +7,9 @@ import java.util.concurrent.locks.ReentrantLock;
  * #MAX_VALUES} numbers, from which an equal object can be built.
  */
 public interface IdForm {
-    int MAX_VALUES = 12;
+    /** The most values that fit into a row of an {@link IdBlock}, whose length is one byte. */
+    int MAX_VALUES = 24;
+
     /** The index of the value that is the time of the last update, by which Kafka expires an ID. */
     int UPDATED_MS = 0;
 
