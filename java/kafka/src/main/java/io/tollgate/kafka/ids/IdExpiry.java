@@ -2,6 +2,7 @@ package io.tollgate.kafka.ids;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Queue;
 
@@ -12,6 +13,10 @@ import java.util.Queue;
  * <p>Kafka expires only objects in its map, and all IDs may have expired at once. So each
  * <i>round</i> unpacks a limited number, and runs Kafka's expiry. The next round waits until Kafka
  * has written their tombstones, or has given up. The pass offers each ID once, as Kafka's own does.
+ *
+ * <p>The pass ends at the first round in which Kafka has given up an ID, because each further round
+ * would offer Kafka its unpacked IDs again. The next pass takes that ID's partition last, so a
+ * partition that keeps failing does not keep the others from expiring.
  */
 public final class IdExpiry {
     private record Offered(IdMap map, String name, Object metadata) {
@@ -29,7 +34,9 @@ public final class IdExpiry {
 
     /** Begins a pass for the IDs whose last update was at or before {@code expiredMs}. */
     public IdExpiry(List<IdMap> maps, long expiredMs) {
-        this.maps = new ArrayDeque<>(maps);
+        this.maps = new ArrayDeque<>(maps.stream()
+                .sorted(Comparator.comparing(map -> map.hasFailedExpiry))
+                .toList());
         this.expiredMs = expiredMs;
     }
 
@@ -40,9 +47,12 @@ public final class IdExpiry {
      * @param maxBytes the size of the objects after which the round unpacks no further block
      */
     public boolean round(List<IdMap> served, long maxBytes, Runnable kafkasExpiry) {
-        offered.removeIf(one -> !contains(served, one.map) || !one.isPending());
-        if (!offered.isEmpty()) {
+        offered.removeIf(one -> !contains(served, one.map));
+        if (offered.stream().anyMatch(Offered::isPending)) {
             return true;
+        }
+        if (!endRound()) {
+            return false;
         }
         try {
             served.forEach(map -> map.keepUnpackedUpTo(expiredMs));
@@ -55,7 +65,21 @@ public final class IdExpiry {
         } finally {
             served.forEach(map -> map.keepUnpackedUpTo(Long.MIN_VALUE));
         }
-        return !maps.isEmpty();
+        return !maps.isEmpty() || !offered.isEmpty();
+    }
+
+    /** Packs the offered IDs again that Kafka has given up, and returns whether there was none. */
+    private boolean endRound() {
+        List<Offered> failed = offered.stream()
+                .filter(one -> one.map.hasExpired(one.name, expiredMs))
+                .toList();
+        offered.forEach(one -> one.map.hasFailedExpiry = false);
+        offered.clear();
+        for (Offered one : failed) {
+            one.map.hasFailedExpiry = true;
+            one.map.tryPack(one.name, true);
+        }
+        return failed.isEmpty();
     }
 
     /** Unpacks the expired IDs of the next block, and returns their size in bytes. */

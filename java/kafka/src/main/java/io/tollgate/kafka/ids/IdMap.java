@@ -81,6 +81,9 @@ public final class IdMap extends ConcurrentHashMap<String, Object> {
     @GuardedBy("this")
     private long expiredMs = Long.MIN_VALUE;
 
+    /** Whether Kafka has given up an ID of the latest round that {@link IdExpiry} took from here. */
+    volatile boolean hasFailedExpiry;
+
     public IdMap(IdForm form, Holds holds, Owner owner) {
         this.form = form;
         this.holds = holds;
@@ -170,7 +173,8 @@ public final class IdMap extends ConcurrentHashMap<String, Object> {
         return count;
     }
 
-    private boolean tryPack(String name, boolean heedsHolds) {
+    /** Packs an ID if it is finished and no request has it, and returns whether it has. */
+    boolean tryPack(String name, boolean heedsHolds) {
         synchronized (this) {
             Object metadata = super.get(name);
             // Without the ID's lock this is only a guess. It saves work for each open transaction.
@@ -274,10 +278,20 @@ public final class IdMap extends ConcurrentHashMap<String, Object> {
         return form;
     }
 
-    // The next three methods are for IdExpiry.
+    // The next four methods are for IdExpiry.
 
     Object unpackedOf(String name) {
         return super.get(name);
+    }
+
+    /** Whether this map has the ID, finished and last updated at or before this time. */
+    synchronized boolean hasExpired(String name, long timeMs) {
+        Object metadata = super.get(name);
+        if (metadata != null) {
+            return form.isFinished(metadata) && form.pack(metadata)[IdForm.UPDATED_MS] <= timeMs;
+        }
+        long[] values = packed.get(IdRow.keyOf(name));
+        return values != null && values[IdForm.UPDATED_MS] <= timeMs;
     }
 
     synchronized PackedIds.Expired expiredFrom(byte[] key, long timeMs) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.fail;
 
 import io.tollgate.kafka.ids.FakeIds.Id;
 import java.util.ArrayList;
@@ -171,6 +172,60 @@ class IdMapTest {
         assertEquals(1_000, map.size());
         assertNull(ids.get("id-8999"));
         assertEquals(9_000, ids.get("id-9000").epoch);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void an_expiry_ends_at_its_first_failed_round_and_leaves_its_ids_packed(boolean tickComesFirst) {
+        ids.load(10_000);
+        IdExpiry pass = new IdExpiry(List.of(map), 9_999);
+        assertTrue(pass.round(List.of(map), 1, () -> map.values().forEach(ids::retire)));
+        // Kafka could not write the tombstones.
+        map.values().forEach(id -> ((Id) id).isRetired = false);
+        if (tickComesFirst) {
+            assertTrue(map.packFinished(10_000) > 0);
+        }
+
+        assertFalse(pass.round(List.of(map), 1, () -> fail("a further round")));
+        assertEquals(10_000, map.totals().packed());
+    }
+
+    @Test
+    void an_id_that_is_used_again_does_not_end_an_expiry() {
+        ids.load(10_000);
+        IdExpiry pass = new IdExpiry(List.of(map), 9_999);
+        runToItsEnd(pass, List.of(map), () -> {
+            ids.get("id-0").updatedMs = 20_000;
+            removeUpTo(map, 9_999);
+        });
+        assertEquals(1, map.size());
+    }
+
+    @Test
+    void a_partition_that_keeps_failing_does_not_keep_another_from_expiring() {
+        FakeIds healthy = new FakeIds();
+        ids.load(10_000);
+        healthy.load(10_000);
+        List<IdMap> maps = List.of(map, healthy.map);
+        for (int check = 0; check < 2; check++) {
+            runToItsEnd(new IdExpiry(maps, 9_999), maps, () -> removeUpTo(healthy.map, 9_999));
+        }
+        assertEquals(0, healthy.map.size());
+        assertEquals(10_000, map.totals().packed());
+    }
+
+    private static void runToItsEnd(IdExpiry pass, List<IdMap> maps, Runnable kafkasExpiry) {
+        for (int round = 0; pass.round(maps, 1, kafkasExpiry); round++) {
+            assertTrue(round < 1_000, "the pass does not end");
+        }
+    }
+
+    private static void removeUpTo(IdMap from, long timeMs) {
+        for (Object id : List.copyOf(from.values())) {
+            if (((Id) id).updatedMs <= timeMs) {
+                from.remove(((Id) id).name);
+            }
+        }
     }
 
     @Test
