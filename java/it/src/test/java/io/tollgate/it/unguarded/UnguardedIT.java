@@ -333,7 +333,7 @@ class UnguardedIT {
             broker.createTopic("open", 1);
             assertAllAreStored(broker, "open");
             assertEquals("quotas", broker.attribute(Guarded.TOTALS, "PartsOffNames"));
-            assertEquals("observe", broker.attribute(Guarded.TOTALS, "Mode"));
+            assertEquals("pack", broker.attribute(Guarded.TOTALS, "Mode"));
             String line = onlyLine(broker);
             assertTrue(
                     line.contains(UNGUARDED

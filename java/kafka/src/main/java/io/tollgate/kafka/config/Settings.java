@@ -61,7 +61,8 @@ public final class Settings {
 
     /**
      * The same for a broker, which has to start in any case. A wrong value gets its default. The
-     * exception is the mode: whoever wrote one may have meant to refuse nobody.
+     * exception is the mode: whoever wrote one may have meant to refuse nobody. It counts as pack,
+     * which loses nothing, so that a typing error does not take the protection away.
      */
     public static Settings readLeniently(Map<String, ?> properties) {
         Map<Setting, Object> values = new EnumMap<>(Setting.class);
@@ -71,7 +72,7 @@ public final class Settings {
                 values.put(setting, valueOf(setting, properties));
             } catch (Refused e) {
                 wrong.put(setting, e.getMessage());
-                values.put(setting, setting == Setting.MODE ? Mode.OBSERVE : defaultOf(setting));
+                values.put(setting, setting == Setting.MODE ? Mode.PACK : defaultOf(setting));
             }
         }
         return new Settings(values, wrong, unknown(properties), KafkaLimits.read(properties));

@@ -359,7 +359,7 @@ class BrokerCallbacksTest {
         "max.throttle.ms, 30s, enforce",
         "default.rate, 0, enforce",
         "max.users, 1000000, enforce",
-        "mode, disabled, observe"
+        "mode, disabled, pack"
     })
     void a_wrong_value_of_the_quota_switches_off_the_quotas_alone(String name, String value, String mode)
             throws Exception {

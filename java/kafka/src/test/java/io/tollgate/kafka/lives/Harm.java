@@ -25,7 +25,7 @@ final class Harm {
     private final Set<Producer> refused = new HashSet<>();
 
     // A wrong value leaves these as they are.
-    private String mode = "observe";
+    private String mode = "pack";
     private double share = DEFAULT_SHARE;
 
     private boolean hasSaidRefusing;
