@@ -1,13 +1,12 @@
 package io.tollgate.kafka.broker;
 
-import java.lang.management.ManagementFactory;
-
 /**
  * The bytes of Kafka's objects, with their places in Kafka's maps. RealSizesIT compares them with
  * class histograms.
  *
  * @param entry with as many batches as Kafka keeps
- * @param smallEntry with one batch, as a leak or the load of a snapshot leaves it
+ * @param smallEntry with one batch, as a leak or the load of a snapshot leaves it. Only this size
+ *     is exact for each JVM. The others are too high with compact object headers
  * @param openTransaction an entry with all batches, and what its log keeps for the transaction
  * @param transactionalId without its name
  * @param partition of an open transaction, on its coordinator
@@ -22,26 +21,34 @@ public record ObjectSizes(
         int transactionalId,
         int partition,
         int sensor) {
-    public static final ObjectSizes COMPRESSED = new ObjectSizes(4, 440, 264, 600, 127, 400, 80, 1_500);
+    public static final ObjectSizes COMPRESSED =
+            new ObjectSizes(4, 440, ObjectLayout.USUAL.smallEntry(), 600, 127, 400, 80, 1_500);
     /** With ZGC, from 32 GB of heap on, or with a larger -XX:ObjectAlignmentInBytes. */
-    public static final ObjectSizes UNCOMPRESSED = new ObjectSizes(8, 528, 352, 720, 160, 560, 104, 2_100);
+    public static final ObjectSizes UNCOMPRESSED =
+            new ObjectSizes(8, 528, ObjectLayout.WIDE_POINTERS.smallEntry(), 720, 160, 560, 104, 2_100);
+
+    private static final ObjectLayout LAYOUT = ObjectLayout.ofThisJvm();
 
     /** A larger alignment pads the objects, by about as much as larger pointers take. */
-    public static final ObjectSizes HERE =
-            (compressesPointers() && hasUsualAlignment() ? COMPRESSED : UNCOMPRESSED).withBatches(batchesKept());
+    private static final ObjectSizes NEAREST =
+            LAYOUT.pointer() == COMPRESSED.pointer && LAYOUT.alignment() == ObjectLayout.USUAL.alignment()
+                    ? COMPRESSED
+                    : UNCOMPRESSED;
+
+    public static final ObjectSizes HERE = NEAREST.with(batchesKept(), LAYOUT);
 
     /** What Kafka keeps up to version 4.4. The measured sizes include them. */
     private static final int USUAL_BATCHES = 5;
 
     private static final int BATCH_BYTES = 40;
 
-    private ObjectSizes withBatches(int batches) {
+    private ObjectSizes with(int batches, ObjectLayout layout) {
         // A batch's queue grows by doubling, so it has up to two places for each.
         int more = Math.max(0, batches - USUAL_BATCHES) * (BATCH_BYTES + 2 * pointer);
         return new ObjectSizes(
                 pointer,
                 entry + more,
-                smallEntry,
+                layout.smallEntry(),
                 openTransaction + more,
                 verification,
                 transactionalId,
@@ -58,14 +65,9 @@ public record ObjectSizes(
         }
     }
 
-    private static boolean compressesPointers() {
-        // HotSpot sets this property only then.
-        return System.getProperty("java.vm.compressedOopsMode") != null;
-    }
-
-    private static boolean hasUsualAlignment() {
-        return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                .noneMatch(argument -> argument.matches("-XX:ObjectAlignmentInBytes=(?!8$).*"));
+    /** Returns the bytes that state really takes in this JVM, if {@link #HERE} counts so many. */
+    public static long inThisJvm(long countedBytes) {
+        return countedBytes * HERE.smallEntry / NEAREST.smallEntry;
     }
 
     /** Java takes two bytes for each character if one of them is outside Latin-1. */

@@ -87,7 +87,8 @@ public final class StockLimit {
         // The smallest transactional ID takes about as much as the smallest entry.
         long packableIds = usage.ids().bytesAsUnpacked(ObjectSizes.HERE.smallEntry());
         long otherIds = usage.current(Kind.TRANSACTIONAL_IDS) - usage.idBytes();
-        return entryBytes(furtherEntries) + usage.current(Kind.TRANSACTIONS) + packableIds + otherIds;
+        long transactions = ObjectSizes.inThisJvm(usage.current(Kind.TRANSACTIONS) + otherIds);
+        return entryBytes(furtherEntries) + packableIds + transactions;
     }
 
     private long entryBytes(long furtherEntries) {
