@@ -78,8 +78,7 @@ public final class SnapshotCallbacks {
     /**
      * Loads a snapshot as packed entries, unless Kafka's own code is to read the file.
      *
-     * @return the entries with an open transaction, which Kafka must add itself, or null if Kafka
-     *     is to read the snapshot
+     * @return the entries that Kafka must add itself, or null if Kafka is to read the snapshot
      */
     public static List<?> read(File file) throws IOException {
         SnapshotLoads.Search search = InstalledAgent.runtime().search.get();
@@ -87,8 +86,8 @@ public final class SnapshotCallbacks {
             return null;
         }
         try {
-            List<PackedEntry> open = search.read(file.toPath());
-            return open == null ? null : KafkaEntries.fromPacked(open);
+            List<PackedEntry> unpacked = search.read(file.toPath());
+            return unpacked == null ? null : KafkaEntries.fromPacked(unpacked);
         } catch (UnusableFileException e) {
             throw KafkaEntries.unusableSnapshot("Tollgate cannot use " + e.file() + ", because " + e.getMessage());
         } catch (DamagedException e) {

@@ -2,7 +2,11 @@ package io.tollgate.kafka.pack;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * A producer snapshot in Kafka's format, which Kafka can also read without the agent. If its log
@@ -22,6 +26,13 @@ import java.util.function.Consumer;
  * </ul>
  */
 public final class SplitSnapshot {
+    /**
+     * The most entries that Kafka's own code reads from a snapshot, including a link. Kafka 4.2.2,
+     * 4.3.2 and 4.4.0 take a longer one for corrupt, delete it and replay the log. No setting
+     * changes their {@code MessageUtil.MAX_ARRAY_LENGTH}.
+     */
+    public static final int MAX_ENTRIES = 1_000_000;
+
     private final KafkaSnapshot snapshot;
 
     private SplitSnapshot(KafkaSnapshot snapshot) {
@@ -104,6 +115,20 @@ public final class SplitSnapshot {
      */
     public void checkSnapshot() throws IOException {
         snapshot.check();
+    }
+
+    /** Returns those of the snapshot's own entries that pass the filter, in the file's order. */
+    public List<PackedEntry> entries(Predicate<PackedEntry> filter) throws IOException {
+        List<PackedEntry> entries = new ArrayList<>();
+        snapshot.forEachChunk(chunk -> {
+            while (chunk.hasRemaining()) {
+                PackedEntry entry = KafkaSnapshot.get(chunk);
+                if (filter.test(entry)) {
+                    entries.add(entry);
+                }
+            }
+        });
+        return entries;
     }
 
     /**

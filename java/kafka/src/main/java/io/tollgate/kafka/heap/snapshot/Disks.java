@@ -81,12 +81,17 @@ public final class Disks {
         return planner.conditions().hasPacked();
     }
 
+    /** Whether this Kafka version supports packing, and so has snapshots of the known layout. */
+    boolean canPack() {
+        return canPack.getAsBoolean();
+    }
+
     /**
      * Notes that the disks have held packed entries. Returns false if this Kafka version does not
      * support packing.
      */
     public boolean foundPacked() {
-        if (!hasPacked() && canPack.getAsBoolean()) {
+        if (!hasPacked() && canPack()) {
             planner.foundPacked();
         }
         return hasPacked();

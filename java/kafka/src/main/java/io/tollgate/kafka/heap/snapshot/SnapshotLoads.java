@@ -24,9 +24,9 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Loads the producer snapshots that Kafka's own code cannot load: those that are too large for the
- * heap, and split ones. A <i>split</i> snapshot has some entries in Kafka's file, and the others in
- * a <i>packed file</i> of the agent. The caller holds the log's lock, unless the log is still
- * loading.
+ * heap or for {@linkplain SplitSnapshot#MAX_ENTRIES Kafka's reader}, and split ones. A <i>split</i>
+ * snapshot has some entries in Kafka's file, and the others in a <i>packed file</i> of the agent.
+ * The caller holds the log's lock, unless the log is still loading.
  *
  * <p>If the packed file is unusable, the snapshot counts as corrupt. Kafka then deletes it, loads
  * an older one, and replays the log from there. A snapshot from the remote tier is different: it
@@ -120,8 +120,8 @@ public final class SnapshotLoads {
          * Loads a snapshot as packed entries, unless Kafka's own code can load it. After an
          * exception, the log has no entries.
          *
-         * @return the entries with an open transaction, which Kafka must add itself. Null if
-         *     Kafka's own code is to read the snapshot
+         * @return the entries that Kafka must add itself: those with an open transaction, or all
+         *     if none need packing. Null if Kafka's own code is to read the snapshot
          * @throws DamagedException if Kafka's own file is corrupt, or a packed file is lost
          * @throws IOException if Kafka's own file cannot be read
          */
@@ -141,7 +141,8 @@ public final class SnapshotLoads {
                 return null;
             }
             if (!needsFile && reservations.reserveForKafka(log, snapshot.entriesInSnapshot())) {
-                return null;
+                boolean isTooLong = snapshot.entriesInSnapshot() > SplitSnapshot.MAX_ENTRIES;
+                return isTooLong && disks.canPack() ? readUnpacked(snapshot) : null;
             }
             snapshot.checkSnapshot();
             logs.touch(log);
@@ -161,6 +162,12 @@ public final class SnapshotLoads {
                 oldProducers.loaded(log);
             }
             return load.open;
+        }
+
+        /** Returns a snapshot's entries that have not expired, in place of Kafka's reader. */
+        private List<PackedEntry> readUnpacked(SplitSnapshot snapshot) throws IOException {
+            snapshot.checkSnapshot();
+            return snapshot.entries(new Load(log, nowMs)::keeps);
         }
 
         private void readPacked(Path directory, SplitSnapshot snapshot, Load load) {

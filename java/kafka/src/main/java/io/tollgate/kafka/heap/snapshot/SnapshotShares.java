@@ -4,6 +4,7 @@ import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.MaxMinFairShare;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.pack.SplitSnapshot;
 import java.util.Collection;
 
 /**
@@ -24,6 +25,9 @@ public final class SnapshotShares {
      * heap while a snapshot is written, and Kafka keeps a snapshot for each segment.
      */
     private static final int MAX_GRANT_DIVISOR = 4;
+
+    /** The maximum grant in any heap: what Kafka can read, less one entry for the link. */
+    private static final int MAX_GRANT = SplitSnapshot.MAX_ENTRIES - 1;
 
     /**
      * The maximum grant of a loading log: {@code heap budget / 64}, in entries. That is little,
@@ -70,7 +74,8 @@ public final class SnapshotShares {
 
     /** Returns the grant of each log that has been loaded. Open transactions may exceed it. */
     long grant() {
-        return Math.min(fairShare, limits.refusalThreshold() / Limits.ENTRY_BYTES / MAX_GRANT_DIVISOR);
+        long ofHeap = limits.refusalThreshold() / Limits.ENTRY_BYTES / MAX_GRANT_DIVISOR;
+        return Math.min(Math.min(fairShare, ofHeap), MAX_GRANT);
     }
 
     /** Returns the grant of each log that is loading. */
