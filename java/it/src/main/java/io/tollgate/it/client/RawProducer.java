@@ -219,7 +219,8 @@ public final class RawProducer implements AutoCloseable {
         return read(api, version);
     }
 
-    void write(ApiKeys api, short version, ApiMessage body) throws IOException {
+    /** Sends one request, and leaves its response unread. */
+    public void write(ApiKeys api, short version, ApiMessage body) throws IOException {
         RequestHeader header = new RequestHeader(api, version, clientId, ++correlation);
         ByteBuffer request = RequestUtils.serialize(header.data(), header.headerVersion(), body, version);
         byte[] frame = new byte[4 + request.remaining()];
@@ -228,7 +229,7 @@ public final class RawProducer implements AutoCloseable {
     }
 
     /** Reads the body of the next response. A broker answers requests in their order. */
-    ByteBuffer read(ApiKeys api, short version) throws IOException {
+    public ByteBuffer read(ApiKeys api, short version) throws IOException {
         int length = in.readInt();
         byte[] bytes = in.readNBytes(length);
         if (bytes.length < length) {

@@ -25,6 +25,7 @@ import org.apache.kafka.common.utils.Utils;
 final class TransactionLogFiles {
     static final String TOPIC = "__transaction_state";
     private static final int RECORDS_IN_BATCH = 1_000;
+    private static final int PREFIX_BYTES_IN_BATCH = 500_000;
 
     private final Path directory;
     private final long createdMs = System.currentTimeMillis();
@@ -50,19 +51,25 @@ final class TransactionLogFiles {
      * @param copies how many new IDs get the state of the first of them
      */
     void addPast(long timeMs, List<String> old, int copies) throws IOException {
+        addPast(timeMs, old, copies, "orders-");
+    }
+
+    /** The same, but the names of the new IDs have this beginning. */
+    void addPast(long timeMs, List<String> old, int copies, String prefix) throws IOException {
         List<SimpleRecord> records = new ArrayList<>();
         for (String id : old) {
             records.add(new SimpleRecord(timeMs, key(id), withTime(latestValue(id), timeMs)));
         }
         byte[] value = Utils.toArray(records.get(0).value());
         for (int n = 0; n < copies; n++) {
-            records.add(new SimpleRecord(timeMs, key("orders-" + new UUID(n, n)), value));
+            records.add(new SimpleRecord(timeMs, key(prefix + new UUID(n, n)), value));
         }
         List<RecordBatch> batches = batches();
         RecordBatch last = batches.get(batches.size() - 1);
         try (OutputStream out = Files.newOutputStream(segment(last.nextOffset()))) {
-            for (int from = 0; from < records.size(); from += RECORDS_IN_BATCH) {
-                SimpleRecord[] part = records.subList(from, Math.min(from + RECORDS_IN_BATCH, records.size()))
+            int perBatch = Math.min(RECORDS_IN_BATCH, PREFIX_BYTES_IN_BATCH / prefix.length());
+            for (int from = 0; from < records.size(); from += perBatch) {
+                SimpleRecord[] part = records.subList(from, Math.min(from + perBatch, records.size()))
                         .toArray(SimpleRecord[]::new);
                 MemoryRecords batch = MemoryRecords.withRecords(
                         last.nextOffset() + from, Compression.NONE, last.partitionLeaderEpoch(), part);

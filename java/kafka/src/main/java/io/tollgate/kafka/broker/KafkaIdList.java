@@ -1,13 +1,14 @@
 package io.tollgate.kafka.broker;
 
 import io.tollgate.kafka.ids.IdListing;
-import io.tollgate.kafka.ids.IdMap;
 import java.lang.reflect.InvocationTargetException;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
 import org.apache.kafka.common.message.ListTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.Utils;
 
 /**
  * One response to ListTransactions, which Kafka's own code builds page by page ({@link IdListing}).
@@ -16,8 +17,8 @@ import org.apache.kafka.common.protocol.Errors;
 public final class KafkaIdList {
     public static final String METHOD = "listTransactionStates";
 
-    /** The heap that a listed ID takes beside two copies of its name: as objects, and as bytes. */
-    private static final int LISTED_BYTES = 110;
+    /** The heap that a listed ID takes beside the copies of its name: as objects, and as bytes. */
+    private static final int LISTED_BYTES = 160;
 
     private static final List<String> FINISHED_STATES = List.of("Empty", "CompleteCommit", "CompleteAbort");
 
@@ -25,14 +26,21 @@ public final class KafkaIdList {
     /** The arguments of Kafka's method. The second is the set of states to list. */
     private final Object[] filters;
 
+    private final LongPredicate allowance;
     private long freeBytes;
     private boolean isComplete = true;
 
-    /** Creates an empty response, which may take {@code maxBytes} of heap for packed IDs. */
-    public KafkaIdList(KafkaStateManager manager, Object[] filters, long maxBytes) {
+    /**
+     * Creates an empty response.
+     *
+     * @param maxBytes the size in the heap from which the response takes no more packed IDs
+     * @param allowance grants further bytes of heap, or returns false if the client is to ask again
+     */
+    public KafkaIdList(KafkaStateManager manager, Object[] filters, long maxBytes, LongPredicate allowance) {
         this.manager = manager;
         this.filters = filters.clone();
         this.freeBytes = maxBytes;
+        this.allowance = allowance;
     }
 
     /** Returns a response that only says that the broker has failed. */
@@ -51,18 +59,26 @@ public final class KafkaIdList {
             }
             throw e;
         }
-        for (IdMap map : manager.maps()) {
-            IdListing.Snapshot ids = IdListing.snapshot(map);
-            add(ids.unpacked(), response);
-            while (isComplete && response.errorCode() == Errors.NONE.code() && wantsFinished() && ids.hasMorePacked()) {
-                isComplete = freeBytes > 0;
-                freeBytes -= isComplete ? add(ids.nextPacked(), response) : 0;
-            }
-            if (response.errorCode() != Errors.NONE.code()) {
-                return new ListTransactionsResponseData().setErrorCode(response.errorCode());
+        List<IdListing.Snapshot> partitions =
+                manager.maps().stream().map(IdListing::snapshot).toList();
+        for (IdListing.Snapshot ids : partitions) {
+            if (isValid(response)) {
+                add(ids.unpacked(), false, response);
             }
         }
-        return response;
+        for (IdListing.Snapshot ids : wantsFinished() ? partitions : List.<IdListing.Snapshot>of()) {
+            while (isComplete && isValid(response) && ids.hasMorePacked()) {
+                isComplete = freeBytes > 0;
+                if (isComplete) {
+                    add(ids.nextPacked(), true, response);
+                }
+            }
+        }
+        return isValid(response) ? response : new ListTransactionsResponseData().setErrorCode(response.errorCode());
+    }
+
+    private static boolean isValid(ListTransactionsResponseData response) {
+        return response.errorCode() == Errors.NONE.code();
     }
 
     /** Whether the response has looked at all packed IDs. */
@@ -70,18 +86,23 @@ public final class KafkaIdList {
         return isComplete;
     }
 
-    /** Adds the IDs of a page that pass the filters, and returns their size in bytes. */
-    private long add(List<Object> page, ListTransactionsResponseData response) throws Exception {
+    /**
+     * Adds the IDs of a page that pass the filters. Kafka makes two copies of each name in UTF-8: to
+     * learn the response's size, and to send it.
+     *
+     * @param isCopy whether the names on the page are copies, too, which only this response keeps
+     */
+    private void add(List<Object> page, boolean isCopy, ListTransactionsResponseData response) throws Exception {
         ListTransactionsResponseData part = list(page);
-        if (part.errorCode() != Errors.NONE.code()) {
-            response.setErrorCode(part.errorCode());
-        }
         long bytes = 0;
         for (TransactionState id : part.transactionStates()) {
-            response.transactionStates().add(id);
-            bytes += LISTED_BYTES + 2L * ObjectSizes.ofText(id.transactionalId());
+            String name = id.transactionalId();
+            bytes += LISTED_BYTES + 2L * Utils.utf8Length(name) + (isCopy ? ObjectSizes.ofText(name) : 0);
         }
-        return bytes;
+        freeBytes -= bytes;
+        response.transactionStates().addAll(part.transactionStates());
+        // Each client asks again after this error.
+        response.setErrorCode(allowance.test(bytes) ? part.errorCode() : Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
     }
 
     private ListTransactionsResponseData list(List<Object> page) throws Exception {

@@ -73,6 +73,10 @@ public enum Misfit {
             List.of(Part.DESCRIBE_PRODUCERS),
             "Tollgate does not shorten the answer to DescribeProducers: unsupported Kafka version",
             "It lists all packed entries, so describing a flooded partition can fill the heap"),
+    UNSENT_RESPONSES(
+            List.of(Part.UNSENT_RESPONSES),
+            "Tollgate does not count responses until they are sent: unsupported Kafka version",
+            "Many long responses to ListTransactions or DescribeProducers at once can fill the heap"),
     FAILED_LOADS(
             List.of(Part.FAILED_LOADS),
             "Tollgate cannot fail a single log directory at startup: unsupported Kafka version",

@@ -27,6 +27,7 @@ public enum Part {
     DESCRIBE_PRODUCERS,
     ENDED_TRANSACTIONS,
     PACKED_IDS,
+    UNSENT_RESPONSES,
     /** Off if one of their settings is wrong. */
     QUOTAS,
     /** Off if the native library does not load. */

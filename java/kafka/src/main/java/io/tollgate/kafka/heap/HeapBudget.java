@@ -69,7 +69,9 @@ public final class HeapBudget {
     private final Brokers brokers = new Brokers();
     private final SnapshotShares shares = new SnapshotShares(stockLimit);
     private final IdPacker ids;
+    private final ResponseAllowance responses;
     private final IdWalks idWalks;
+    private final ProducerLists producerLists;
     private final Merger merger;
     private final LogEvents events;
     private final Disks disks;
@@ -99,7 +101,9 @@ public final class HeapBudget {
         UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, coordinators, diagnostics);
         packer = new Packer(jvm, planner, logs, usage, steps);
         ids = new IdPacker(jvm, planner, usage, stockLimit, steps, faults, this::wake);
-        idWalks = new IdWalks(jvm, stockLimit, faults);
+        responses = ResponseAllowance.ofFreeHeap(jvm, planner, usage, stockLimit);
+        idWalks = new IdWalks(jvm, stockLimit, responses, faults);
+        producerLists = new ProducerLists(shares, responses);
         merger = new Merger(planner, logs, usage, stockLimit);
         refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
         sensors = new Sensors(usage, jvm, steps, planner, parts);
@@ -117,7 +121,7 @@ public final class HeapBudget {
                 packer,
                 mover,
                 refuser,
-                shares,
+                producerLists,
                 disks,
                 storeFiles,
                 oldProducers,
@@ -262,6 +266,14 @@ public final class HeapBudget {
 
     public IdWalks idWalks() {
         return idWalks;
+    }
+
+    public ProducerLists producerLists() {
+        return producerLists;
+    }
+
+    public ResponseAllowance responses() {
+        return responses;
     }
 
     public Merger merger() {

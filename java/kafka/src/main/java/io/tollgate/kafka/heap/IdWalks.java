@@ -21,14 +21,16 @@ public final class IdWalks {
 
     private final Jvm jvm;
     private final StockLimit stockLimit;
+    private final ResponseAllowance allowance;
     private final Faults faults;
     private final Lasting shortened = new Lasting();
     /** Kafka's managers with a pass under way. It is weak, because a shutdown drops their tasks. */
     private final Set<Object> expiring = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    IdWalks(Jvm jvm, StockLimit stockLimit, Faults faults) {
+    IdWalks(Jvm jvm, StockLimit stockLimit, ResponseAllowance allowance, Faults faults) {
         this.jvm = jvm;
         this.stockLimit = stockLimit;
+        this.allowance = allowance;
         this.faults = faults;
     }
 
@@ -56,7 +58,7 @@ public final class IdWalks {
     /** Returns the response to ListTransactions, or null if Kafka's own code is to reject it. */
     public Object list(KafkaStateManager manager, Object[] filters) {
         try {
-            KafkaIdList list = new KafkaIdList(manager, filters, stockLimit.listBytes());
+            KafkaIdList list = new KafkaIdList(manager, filters, stockLimit.listBytes(), allowance::take);
             Object response = list.build();
             if (!list.isComplete() && shortened.isNews(jvm.nowMs())) {
                 AgentLog.warn("Tollgate shortens a response to ListTransactions, which would fill the heap. It has all"

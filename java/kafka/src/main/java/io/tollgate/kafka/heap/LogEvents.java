@@ -7,7 +7,6 @@ import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.snapshot.Disks;
 import io.tollgate.kafka.heap.snapshot.Mover;
-import io.tollgate.kafka.heap.snapshot.SnapshotShares;
 import io.tollgate.kafka.heap.snapshot.StoreFiles;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -43,7 +42,7 @@ public final class LogEvents implements TrackedLog.Listener {
     private final Packer packer;
     private final Mover mover;
     private final Refuser refuser;
-    private final SnapshotShares shares;
+    private final ProducerLists lists;
     private final Disks disks;
     private final StoreFiles storeFiles;
     private final OldProducers oldProducers;
@@ -52,8 +51,6 @@ public final class LogEvents implements TrackedLog.Listener {
     private final Faults faults;
     /** The broker's total of packed entries when {@link #reportLoad} last wrote a message. */
     private final AtomicLong loggedEntries = new AtomicLong();
-    /** True while the current thread answers a DescribeProducers request, and otherwise unset. */
-    private final ThreadLocal<Boolean> describes = new ThreadLocal<>();
 
     LogEvents(
             Jvm jvm,
@@ -63,7 +60,7 @@ public final class LogEvents implements TrackedLog.Listener {
             Packer packer,
             Mover mover,
             Refuser refuser,
-            SnapshotShares shares,
+            ProducerLists lists,
             Disks disks,
             StoreFiles storeFiles,
             OldProducers oldProducers,
@@ -77,7 +74,7 @@ public final class LogEvents implements TrackedLog.Listener {
         this.packer = packer;
         this.mover = mover;
         this.refuser = refuser;
-        this.shares = shares;
+        this.lists = lists;
         this.disks = disks;
         this.storeFiles = storeFiles;
         this.oldProducers = oldProducers;
@@ -206,18 +203,9 @@ public final class LogEvents implements TrackedLog.Listener {
         }
     }
 
-    /** Notes that the current thread begins or ends its answer to a DescribeProducers request. */
-    public void describes(boolean isAnswering) {
-        if (isAnswering) {
-            describes.set(true);
-        } else {
-            describes.remove();
-        }
-    }
-
     @Override
-    public int maxListed() {
-        return describes.get() == null ? Integer.MAX_VALUE : shares.maxListed();
+    public int maxListed(TrackedLog log) {
+        return lists.maxListed(log);
     }
 
     /**

@@ -145,7 +145,7 @@ final class CoordinatorHook implements Hook {
     private static final class ListAdvice {
         @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class, suppress = Throwable.class)
         static Object enter(@Advice.This Object manager, @Advice.AllArguments Object[] filters) {
-            return IdCallbacks.list(manager, filters);
+            return ResponseCallbacks.list(manager, filters);
         }
 
         @Advice.OnMethodExit

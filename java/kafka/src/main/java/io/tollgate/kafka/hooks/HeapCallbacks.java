@@ -151,14 +151,6 @@ public final class HeapCallbacks {
         }
     }
 
-    public static void willDescribe() {
-        budget().events().describes(true);
-    }
-
-    public static void hasDescribed() {
-        budget().events().describes(false);
-    }
-
     /**
      * Answers for each log that could have packed entries, because one that has none now may get
      * some before Kafka's code takes the lock.

@@ -27,6 +27,7 @@ final class Hooks {
             case ENDED_TRANSACTIONS -> List.of(new EndedTransactionHook());
             case BACKGROUND_SYNC -> List.of(new FlushHook());
             case DESCRIBE_PRODUCERS -> List.of(new DescribeHook());
+            case UNSENT_RESPONSES -> List.of(new SendHook());
             case FAILED_LOADS -> List.of(new LoaderHook());
             case CLEANER_BUFFER -> List.of(new CleanerHook());
             case PACKED_IDS -> List.of(new CoordinatorHook());

@@ -3,7 +3,6 @@ package io.tollgate.kafka.hooks;
 import io.tollgate.kafka.broker.IdSelfTest;
 import io.tollgate.kafka.broker.KafkaStateManager;
 import io.tollgate.kafka.ids.IdForm;
-import io.tollgate.kafka.ids.IdListing;
 
 /**
  * The methods that {@link CoordinatorHook} calls from Kafka's {@code TransactionStateManager}. The
@@ -35,13 +34,5 @@ public final class IdCallbacks {
      */
     public static void hasExpired(Object manager) throws ReflectiveOperationException {
         HeapCallbacks.budget().idWalks().expire(new KafkaStateManager(manager));
-    }
-
-    /** Returns the response to ListTransactions, or null if Kafka's own code is to build it. */
-    public static Object list(Object manager, Object[] filters) {
-        if (IdListing.isShowing() || IdSelfTest.here().form() == null) {
-            return null;
-        }
-        return HeapCallbacks.budget().idWalks().list(new KafkaStateManager(manager), filters);
     }
 }

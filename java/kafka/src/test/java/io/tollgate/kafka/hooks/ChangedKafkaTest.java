@@ -345,11 +345,12 @@ class ChangedKafkaTest {
             assertEquals(producers, map.pack(producers));
 
             assertEquals(producers, new HashMap<>(manager.activeProducers()).size());
-            HeapCallbacks.willDescribe();
+            ResponseCallbacks.willDescribe();
             assertEquals(producers, new HashMap<>(manager.activeProducers()).size(), "a stock broker lists all");
             exceedStockLimit(manager);
+            ResponseCallbacks.willDescribe();
             assertTrue(new HashMap<>(manager.activeProducers()).size() <= 10_000);
-            HeapCallbacks.hasDescribed();
+            ResponseCallbacks.hasDescribed(null);
             synchronized (manager) {
                 assertEquals(
                         before, List.copyOf(manager.lastEntry(7).orElseThrow().batchMetadata()));

@@ -32,6 +32,9 @@ public final class StockLimit {
     /** The factor by which a heap must exceed its state, so that the garbage collector has room. */
     private static final double COLLECTOR_FACTOR = 1.5;
 
+    /** The factor by which the free heap must exceed the responses, which need large arrays. */
+    private static final double RESPONSE_FACTOR = 1.25;
+
     private final Usage usage;
     private volatile long limitBytes = Long.MAX_VALUE;
     private volatile StockHeap heap = new StockHeap(Long.MAX_VALUE, 0, new Limits(0, 0, 0));
@@ -108,14 +111,19 @@ public final class StockLimit {
         return Plan.slackOf(heap.loadLimits);
     }
 
+    /** Returns the bytes of heap that this broker has free for large responses. */
+    public long freeBytes() {
+        return Math.max(slackBytes(), (long) ((heap.available() - usage.all()) / RESPONSE_FACTOR));
+    }
+
     /**
-     * Returns the heap that the packed IDs may take in a response to ListTransactions, in bytes.
+     * Returns the bytes of heap from which a response to ListTransactions takes no more packed IDs.
      * That is twice what a stock broker would have free, because its response shares the names with
      * its IDs, and ours copies them. It is never more than this broker has free.
      */
     public long listBytes() {
         long stockFree = heap.available() - stockBytes(0);
-        return Math.max(slackBytes(), Math.min(2 * stockFree, heap.available() - usage.all()));
+        return Math.max(slackBytes(), Math.min(2 * stockFree, freeBytes()));
     }
 
     /**

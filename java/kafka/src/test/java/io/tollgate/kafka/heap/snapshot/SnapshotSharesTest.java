@@ -135,11 +135,15 @@ class SnapshotSharesTest {
 
     @Test
     void describe_producers_is_cut_only_beyond_the_stock_limit() {
-        budget.events().describes(true);
         addProducers(logs.get(0), STOCK);
-        assertEquals(Integer.MAX_VALUE, budget.events().maxListed());
+        assertEquals(Integer.MAX_VALUE, maxListed());
         addProducers(logs.get(0), 1);
-        assertTrue(budget.events().maxListed() < UNPACKED);
+        assertTrue(maxListed() < UNPACKED);
+    }
+
+    private int maxListed() {
+        budget.producerLists().begin();
+        return logs.get(0).log.in(budget).maxListed();
     }
 
     @Test
