@@ -320,7 +320,7 @@ test-java-all: engine-jni cli reports broker-jars
 # These classes make the calls that differ between Kafka's versions. The other targets run them on
 # the two ends, and this one on the generations between them. kafka-versions.txt says which of those
 # also gets the longer tests.
-EACH_GENERATION := EachVersionIT,TelemetryIT
+EACH_GENERATION := EachVersionIT,FitIT,TelemetryIT
 LONG_GENERATION := HeapVersionsIT,TransactionalIdsIT,PackedIdsIT,LivesIT
 test-generations: engine-jni
 	scripts/broker-jars ci

@@ -92,7 +92,7 @@ public enum Setting {
     }
 
     /** A constant as it is written in the properties file, such as {@code "token-bucket"}. */
-    static String word(Enum<?> value) {
+    public static String word(Enum<?> value) {
         return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 

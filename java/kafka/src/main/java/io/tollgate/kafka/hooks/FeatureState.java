@@ -75,8 +75,13 @@ final class FeatureState {
      * {@link #check}, this method does not report a misfit itself.
      */
     boolean fits(Feature feature, ClassLoader kafka, Map<String, ?> properties) {
-        boolean hasBase = feature.base == null || fits(feature.base, kafka, properties);
-        return hasBase && lack(feature, kafka, properties) == null;
+        return lackWithBases(feature, kafka, properties) == null;
+    }
+
+    /** Like {@link #lack}, but first for the features that this one builds on. */
+    String lackWithBases(Feature feature, ClassLoader kafka, Map<String, ?> properties) {
+        String ofBase = feature.base == null ? null : lackWithBases(feature.base, kafka, properties);
+        return ofBase != null ? ofBase : lack(feature, kafka, properties);
     }
 
     /**

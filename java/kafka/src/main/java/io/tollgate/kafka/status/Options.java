@@ -32,6 +32,8 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
               --help                 print this text
 
             Exit status: 0 ok, 1 warning, 2 critical, 3 unknown, as for an unreachable broker or wrong usage.
+
+            The jar's other command says whether this agent fits a Kafka version: see check --help.
             """;
 
     /** @throws IllegalArgumentException with a message for the user */

@@ -17,12 +17,15 @@ public final class StatusCommand {
     /** @param processes where to look for brokers, if the arguments name none */
     static int run(List<String> arguments, Supplier<Stream<ProcessHandle>> processes, PrintStream out, PrintStream err)
             throws InterruptedException {
+        if (!arguments.isEmpty() && arguments.get(0).equals("check")) {
+            return CheckCommand.run(arguments.subList(1, arguments.size()), out);
+        }
         if (asksForHelp(arguments)) {
             out.print(Options.HELP);
             return Health.OK.exitStatus;
         }
         if (arguments.isEmpty() || !arguments.get(0).equals("status")) {
-            out.print(Table.verdict(Health.UNKNOWN, "the first argument must be the command status"));
+            out.print(Table.verdict(Health.UNKNOWN, "the first argument must be the command status or check"));
             err.print(Options.HELP);
             return Health.UNKNOWN.exitStatus;
         }

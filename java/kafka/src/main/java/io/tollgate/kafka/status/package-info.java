@@ -4,5 +4,7 @@
  *
  * <p>Each {@code Target} gives a JMX connection, and that gives a {@code Reading}. {@code
  * Diagnosis} turns the reading into a {@code Row}, which {@code Table} or {@code Json} prints.
+ *
+ * <p>The jar's other command, {@code check}, shares the verdicts and the exit statuses.
  */
 package io.tollgate.kafka.status;
