@@ -1,8 +1,12 @@
 package io.tollgate.kafka;
 
 import io.tollgate.kafka.hooks.HookTransformer;
+import io.tollgate.kafka.hooks.StartCheck;
 import io.tollgate.kafka.log.AgentLog;
 import java.lang.instrument.Instrumentation;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
@@ -26,6 +30,22 @@ public final class TollgateAgent {
             HookTransformer.install(instrumentation);
         } catch (Throwable e) {
             AgentLog.disabled(e.toString());
+        }
+    }
+
+    /**
+     * Runs after {@link #premain}, and returns the line that says why the broker must not start, or
+     * null. It throws nothing.
+     *
+     * @param disks the broker's {@code log.dirs}, or an empty list if they are unknown
+     */
+    public static String objection(List<Path> disks, Map<String, ?> properties) {
+        try {
+            String line = StartCheck.objection(disks, properties);
+            return line == null ? null : AgentLog.oneLine(line);
+        } catch (Throwable e) {
+            AgentLog.error("Tollgate cannot tell whether this broker depends on it. Please report this error", e);
+            return null;
         }
     }
 }

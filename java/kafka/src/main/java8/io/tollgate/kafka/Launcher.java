@@ -6,16 +6,21 @@ import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
 import java.lang.reflect.InvocationTargetException;
 import java.net.URL;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.CodeSource;
 import java.security.ProtectionDomain;
+import java.util.List;
+import java.util.Map;
 import java.util.zip.ZipInputStream;
 
 /**
  * The first class of the agent that the JVM loads. It starts {@link TollgateAgent}, or says in the
- * broker's log why it can't. With {@code java -jar}, it starts the command {@code status}.
+ * broker's log why it can't. It ends the JVM of a broker that depends on the agent and cannot have
+ * it. With {@code java -jar}, it starts the commands {@code status} and {@code check}.
  *
  * <p>A JVM ends if this class cannot be loaded or throws. So it is compiled for Java 8, the oldest
- * that runs a supported Kafka version, and uses no other class of the agent by name.
+ * that runs a supported Kafka version, and uses no class of the agent by name that is newer.
  */
 public final class Launcher {
     private static final int OLDEST_JAVA = 17;
@@ -23,6 +28,12 @@ public final class Launcher {
     private static final String STATUS = "io.tollgate.kafka.status.StatusCommand";
     /** An uncaught error would end the JVM with 1, which a health check takes for a warning. */
     private static final int EXIT_UNKNOWN = 3;
+
+    /** As for any start that Kafka itself gives up. */
+    private static final int EXIT_NOT_STARTED = 1;
+
+    /** The same as in Needs, which an old JVM cannot load. */
+    private static final String NEEDS_FILE = "tollgate.required";
 
     private Launcher() {}
 
@@ -46,12 +57,18 @@ public final class Launcher {
 
     public static void premain(String arguments, Instrumentation instrumentation) {
         try {
-            if (!needsAgent(System.getProperty("sun.java.command", ""))) {
+            String command = System.getProperty("sun.java.command", "");
+            if (!needsAgent(command)) {
                 return;
             }
             String problem = start(arguments, instrumentation);
             if (problem != null) {
                 instrumentation.addTransformer(new Unguarded(problem, instrumentation));
+            }
+            String objection = objection(new BrokerCommand(command), problem);
+            if (objection != null) {
+                Unguarded.log(Launcher.class.getClassLoader(), objection);
+                System.exit(EXIT_NOT_STARTED);
             }
         } catch (Throwable e) {
             // Nothing is left to do, and the broker must start.
@@ -89,6 +106,27 @@ public final class Launcher {
         } catch (Throwable e) {
             return e.toString();
         }
+    }
+
+    /**
+     * Returns the line that says why the broker must not start, or null if it may.
+     *
+     * @param problem why the agent does not run, or null if it does
+     */
+    private static String objection(BrokerCommand broker, String problem) throws ReflectiveOperationException {
+        if (problem == null) {
+            return (String) Class.forName(AGENT)
+                    .getMethod("objection", List.class, Map.class)
+                    .invoke(null, broker.disks, broker.properties);
+        }
+        for (Path disk : broker.disks) {
+            if (Files.exists(disk.resolve(NEEDS_FILE))) {
+                return "Tollgate stops this broker before it changes a log: its producer state needs packing (see "
+                        + disk.resolve(NEEDS_FILE) + "), and the agent cannot run: " + problem
+                        + ". Or remove the agent as docs/install.md says";
+            }
+        }
+        return null;
     }
 
     /** @param specification such as {@code 1.8} or {@code 17} */

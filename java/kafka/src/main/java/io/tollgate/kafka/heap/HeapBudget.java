@@ -6,6 +6,7 @@ import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.snapshot.Dependence;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.snapshot.Disks;
 import io.tollgate.kafka.heap.snapshot.Mover;
@@ -75,6 +76,7 @@ public final class HeapBudget {
     private final Merger merger;
     private final LogEvents events;
     private final Disks disks;
+    private final Dependence dependence;
     private final Snapshots snapshots;
     private final SnapshotLoads loads;
     private final CleanerBuffer cleanerBuffer;
@@ -132,6 +134,7 @@ public final class HeapBudget {
         loads = new SnapshotLoads(
                 planner, logs, usage, shares, disks, packer, mover, oldProducers, cleanerBuffer::hold);
         removal = new RemovalEstimate(planner, logs, snapshots);
+        dependence = new Dependence(jvm, planner, brokers, logs, usage, stockLimit);
         tick = new Tick(
                 jvm,
                 planner,
@@ -145,6 +148,7 @@ public final class HeapBudget {
                 sensors,
                 snapshots,
                 removal,
+                dependence,
                 steps,
                 forecaster,
                 oldProducers,
@@ -206,6 +210,8 @@ public final class HeapBudget {
     }
 
     synchronized void leave(GuardedBroker broker) {
+        // The latest tick may be seconds ago.
+        dependence.update();
         brokers.remove(broker);
         sensors.unwatch(broker.adapter().sensors());
         if (brokers.isEmpty()) {
@@ -290,6 +296,10 @@ public final class HeapBudget {
 
     public Disks disks() {
         return disks;
+    }
+
+    public Dependence dependence() {
+        return dependence;
     }
 
     public CleanerBuffer cleanerBuffer() {

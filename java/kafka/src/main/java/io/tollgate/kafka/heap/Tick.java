@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.snapshot.Dependence;
 import io.tollgate.kafka.heap.snapshot.Mover;
 import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
@@ -42,6 +43,7 @@ final class Tick {
     private final Sensors sensors;
     private final Snapshots snapshots;
     private final RemovalEstimate removal;
+    private final Dependence dependence;
     private final StepReporter steps;
     private final Forecaster forecaster;
     private final OldProducers oldProducers;
@@ -62,6 +64,7 @@ final class Tick {
             Sensors sensors,
             Snapshots snapshots,
             RemovalEstimate removal,
+            Dependence dependence,
             StepReporter steps,
             Forecaster forecaster,
             OldProducers oldProducers,
@@ -78,6 +81,7 @@ final class Tick {
         this.sensors = sensors;
         this.snapshots = snapshots;
         this.removal = removal;
+        this.dependence = dependence;
         this.steps = steps;
         this.forecaster = forecaster;
         this.oldProducers = oldProducers;
@@ -110,6 +114,7 @@ final class Tick {
         Plan plan = planner.renew();
         sensors.tick(plan);
         snapshots.tick(policy);
+        dependence.update();
         steps.tick(policy, jvm.nowMs());
         forecaster.tick(plan, jvm.nowMs());
         boolean hasBacklog = oldProducers.catchUp();

@@ -28,6 +28,9 @@ final class AgentRuntime {
         oldProducers = new OldProducers(features.parts, jvm.heapBytes(), jvm::nowMs, jvm::secret);
         budget = new HeapBudget(jvm, features.parts, oldProducers, this::canPack);
         guards = new BrokerGuards(features, oldProducers, budget, quotas);
+        if (StartCheck.isSkipped()) {
+            budget.dependence().noteUncheckedStart();
+        }
     }
 
     /**

@@ -48,6 +48,12 @@ public final class SplitSnapshot {
         return snapshot == null ? null : new SplitSnapshot(snapshot);
     }
 
+    /** Opens the latest snapshot in a log's directory like {@link #open}. Null if there is none. */
+    public static SplitSnapshot latestIn(Path directory) throws IOException {
+        NavigableSet<Long> offsets = Listing.of(directory).snapshots();
+        return offsets.isEmpty() ? null : open(Listing.snapshot(directory, offsets.last()));
+    }
+
     /** Returns the size in bytes of a snapshot with this number of entries and a link. */
     public static long bytesFor(long entries) {
         return KafkaSnapshot.bytesOf(entries + 1);

@@ -34,7 +34,7 @@ import java.util.function.Consumer;
  */
 public final class Disks {
     /** The name of the flag file, an empty file in each of Kafka's {@code log.dirs}. */
-    private static final String FLAG_FILE = "tollgate.packed";
+    static final String FLAG_FILE = "tollgate.packed";
 
     private static final String CHECK_THE_DISK =
             "Check that disk and its free space. Further such errors are not logged";

@@ -150,7 +150,7 @@ public final class Usage {
         return ids;
     }
 
-    int idMaps() {
+    public int idMaps() {
         return idMaps;
     }
 

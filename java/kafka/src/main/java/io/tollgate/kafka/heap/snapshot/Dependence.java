@@ -1,0 +1,139 @@
+package io.tollgate.kafka.heap.snapshot;
+
+import io.tollgate.kafka.broker.Coordinator;
+import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.StockLimit;
+import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.TrackedLogs;
+import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.jvm.GuardedBy;
+import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.log.Lasting;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Keeps a broker's {@link Needs} on its disks, so that its next start knows whether it depends on
+ * the agent.
+ *
+ * <p>A need is written as soon as it arises. It goes only when the broker can tell that it is gone,
+ * which it cannot while it starts or does not count its state. A coordinator also gives up its
+ * transactional IDs in each controlled shutdown, and gets them back only after its next start. So
+ * their need falls only after a whole window in which the broker was a coordinator.
+ */
+public final class Dependence {
+    /** The step to which a need for heap is rounded up, so that the file changes rarely. */
+    private static final long HEAP_STEP_BYTES = 16 << 20;
+
+    /** The range into which the file on each of these disks is to be brought. */
+    private record Range(Set<String> disks, Needs min, Needs max) {}
+
+    private final Jvm jvm;
+    private final Planner planner;
+    private final Brokers brokers;
+    private final TrackedLogs logs;
+    private final Usage usage;
+    private final StockLimit stockLimit;
+    private final Lasting unwritten = new Lasting();
+
+    /** Whether the log has yet to say that this broker's start does not read the files. */
+    private final AtomicBoolean mustWarn = new AtomicBoolean();
+
+    /** The latest range that the file thread was given, or null if it has failed. */
+    private volatile Range requested;
+
+    /** Each log directory that has had a log in this run. */
+    @GuardedBy("this")
+    private final Set<String> disks = new HashSet<>();
+
+    /** The most heap that the transactional IDs have needed in the current window. */
+    @GuardedBy("this")
+    private long peakBytes;
+
+    /** The same for the window before. Until one has ended, nothing is known. */
+    @GuardedBy("this")
+    private long earlierPeakBytes = Long.MAX_VALUE;
+
+    @GuardedBy("this")
+    private long windowBeganMs;
+
+    public Dependence(Jvm jvm, Planner planner, Brokers brokers, TrackedLogs logs, Usage usage, StockLimit stockLimit) {
+        this.jvm = jvm;
+        this.planner = planner;
+        this.brokers = brokers;
+        this.logs = logs;
+        this.usage = usage;
+        this.stockLimit = stockLimit;
+        windowBeganMs = jvm.nowMs();
+    }
+
+    /** Notes that this broker was started in a way in which the agent cannot find its files. */
+    public void noteUncheckedStart() {
+        mustWarn.set(true);
+    }
+
+    /** Lets the file thread bring the files up to date. Call it after the state was counted. */
+    public synchronized void update() {
+        boolean isCounted = planner.policy().isOn() && !brokers.isStarting();
+        boolean mayCoordinate = false;
+        for (TrackedLog log : logs.all()) {
+            disks.add(log.state().disk());
+            mayCoordinate |= log.state().topic().equals(Coordinator.TOPIC);
+        }
+        long steps = (stockLimit.removalHeapBytes() + HEAP_STEP_BYTES - 1) / HEAP_STEP_BYTES;
+        Needs now = new Needs(usage.packedEntries() > 0 && stockLimit.isExceeded(), steps * HEAP_STEP_BYTES);
+        long idHeapBytes = recentPeak(now.idHeapBytes(), isCounted && (usage.idMaps() > 0 || !mayCoordinate));
+        Range range = new Range(Set.copyOf(disks), now, new Needs(now.entries() || !isCounted, idHeapBytes));
+        if (!range.equals(requested)) {
+            requested = range;
+            jvm.background().execute(() -> write(range));
+        }
+    }
+
+    /**
+     * Returns the most heap that the transactional IDs have needed in this window and the last.
+     *
+     * @param seesIds whether the broker can tell their size now. If not, the window begins again
+     */
+    private long recentPeak(long bytes, boolean seesIds) {
+        long nowMs = jvm.nowMs();
+        peakBytes = Math.max(peakBytes, bytes);
+        if (!seesIds) {
+            windowBeganMs = nowMs;
+        } else if (nowMs - windowBeganMs >= jvm.windowMs()) {
+            earlierPeakBytes = peakBytes;
+            peakBytes = bytes;
+            windowBeganMs = nowMs;
+        }
+        return Math.max(earlierPeakBytes, peakBytes);
+    }
+
+    private void write(Range range) {
+        for (String name : range.disks) {
+            Path disk = Path.of(name);
+            Needs stored = Needs.read(disk);
+            Needs next = stored.min(range.max).max(range.min);
+            try {
+                if (!next.equals(stored)) {
+                    next.write(disk);
+                }
+            } catch (IOException e) {
+                requested = null;
+                if (unwritten.isNews(jvm.nowMs())) {
+                    AgentLog.warn("Tollgate cannot update " + disk.resolve(Needs.FILE) + " (" + e + "). It tries"
+                            + " again. Check that disk, and run the jar's command check before you upgrade Kafka");
+                }
+            }
+        }
+        if (!range.min.equals(Needs.NONE) && mustWarn.getAndSet(false)) {
+            AgentLog.warn("Tollgate cannot keep this broker from starting on a Kafka on which it cannot pack, because"
+                    + " the command line names no plain file of settings. The broker depends on the agent, so run the"
+                    + " jar's command check before you upgrade Kafka");
+        }
+    }
+}
