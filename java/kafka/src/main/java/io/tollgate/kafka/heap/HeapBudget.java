@@ -102,7 +102,8 @@ public final class HeapBudget {
         coordinators = new Coordinators(brokers, logs, usage, this::wake, parts);
         UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, coordinators, diagnostics);
         packer = new Packer(jvm, planner, logs, usage, steps);
-        ids = new IdPacker(jvm, planner, usage, stockLimit, steps, faults, this::wake);
+        dependence = new Dependence(jvm, planner, brokers, logs, usage, stockLimit);
+        ids = new IdPacker(jvm, planner, usage, stockLimit, dependence, steps, faults, this::wake);
         responses = ResponseAllowance.ofFreeHeap(jvm, planner, usage, stockLimit);
         idWalks = new IdWalks(jvm, stockLimit, responses, faults);
         producerLists = new ProducerLists(shares, responses);
@@ -134,7 +135,6 @@ public final class HeapBudget {
         loads = new SnapshotLoads(
                 planner, logs, usage, shares, disks, packer, mover, oldProducers, cleanerBuffer::hold);
         removal = new RemovalEstimate(planner, logs, snapshots);
-        dependence = new Dependence(jvm, planner, brokers, logs, usage, stockLimit);
         tick = new Tick(
                 jvm,
                 planner,

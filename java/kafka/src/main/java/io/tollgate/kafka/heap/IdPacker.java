@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.KafkaStateManager;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.snapshot.Dependence;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.Usage;
@@ -40,6 +41,7 @@ public final class IdPacker implements IdMap.Owner {
     private final Planner planner;
     private final Usage usage;
     private final StockLimit stockLimit;
+    private final Dependence dependence;
     private final StepReporter steps;
     private final Faults faults;
     private final Runnable wakeBackgroundThread;
@@ -59,6 +61,7 @@ public final class IdPacker implements IdMap.Owner {
             Planner planner,
             Usage usage,
             StockLimit stockLimit,
+            Dependence dependence,
             StepReporter steps,
             Faults faults,
             Runnable wakeBackgroundThread) {
@@ -66,6 +69,7 @@ public final class IdPacker implements IdMap.Owner {
         this.planner = planner;
         this.usage = usage;
         this.stockLimit = stockLimit;
+        this.dependence = dependence;
         this.steps = steps;
         this.faults = faults;
         this.wakeBackgroundThread = wakeBackgroundThread;
@@ -136,6 +140,10 @@ public final class IdPacker implements IdMap.Owner {
         planner.check();
         if (hasBegun) {
             wakeBackgroundThread.run();
+        }
+        if (packsInAnyMode) {
+            // A broker in mode off has no background thread that would note it.
+            dependence.idsHaveGrown();
         }
         if (packsInAnyMode && usage.ids().packed() > 0 && againstMode.isNews(jvm.nowMs())) {
             AgentLog.warn("Tollgate packs transactional IDs in spite of its settings, because those in"

@@ -53,7 +53,7 @@ public final class Dependence {
 
     /** The most heap that the transactional IDs have needed in the current window. */
     @GuardedBy("this")
-    private long peakBytes;
+    private volatile long peakBytes;
 
     /** The same for the window before. Until one has ended, nothing is known. */
     @GuardedBy("this")
@@ -75,6 +75,13 @@ public final class Dependence {
     /** Notes that this broker was started in a way in which the agent cannot find its files. */
     public void noteUncheckedStart() {
         mustWarn.set(true);
+    }
+
+    /** Updates the files if the transactional IDs need more heap now. Any thread may call it. */
+    public void idsHaveGrown() {
+        if (stockLimit.removalHeapBytes() > peakBytes) {
+            update();
+        }
     }
 
     /** Lets the file thread bring the files up to date. Call it after the state was counted. */

@@ -4,6 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.tollgate.kafka.broker.Coordinator;
+import io.tollgate.kafka.broker.IdSelfTest;
+import io.tollgate.kafka.broker.KafkaStateManager;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.heap.BudgetProbe;
@@ -12,6 +14,8 @@ import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.LogOnDisk;
 import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
+import io.tollgate.kafka.ids.IdForm;
+import io.tollgate.kafka.ids.IdMap;
 import io.tollgate.kafka.ids.IdTotals;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.Lines;
@@ -21,6 +25,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,6 +44,8 @@ class DependenceTest {
     private static final IdTotals MANY_IDS = new IdTotals(0, 0, 2L * STOCK, 0, 0);
 
     private static final Needs IDS = new Needs(false, 16 << 20);
+
+    private static final int VALUES_OF_AN_ID = 11;
 
     private final Lines lines = new Lines();
     private Path disk;
@@ -123,6 +132,23 @@ class DependenceTest {
         start(FakeMachine.HEAP_BYTES);
         assertEquals(IDS, afterWindows(3, IdTotals.NONE, 0));
         assertEquals(IDS, afterWindows(0, IdTotals.NONE, 1), "while it loads");
+    }
+
+    /** Stands for Kafka's {@code TransactionStateManager} while it loads its first partition. */
+    private record LoadingManager(
+            ReadWriteLock stateLock, Map<Integer, Object> transactionMetadataCache, Set<Integer> loadingPartitions) {}
+
+    @Test
+    void a_load_notes_that_need_in_mode_off_without_a_tick() {
+        budget.configure(Simulation.settings(Map.of(Setting.MODE.key, "off")));
+        Object manager = new LoadingManager(new ReentrantReadWriteLock(), Map.of(), Set.of(0));
+        IdForm form = IdSelfTest.here().form();
+        IdMap map = budget.ids().newMap(new KafkaStateManager(manager), form);
+        for (int n = 0; n < STOCK; n++) {
+            map.put("sink-" + n, form.unpack("sink-" + n, new long[VALUES_OF_AN_ID]));
+        }
+        machine.runFileTasks();
+        assertEquals(IDS, Needs.read(disk));
     }
 
     @Test
