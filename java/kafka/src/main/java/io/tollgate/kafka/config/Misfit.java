@@ -50,13 +50,12 @@ public enum Misfit {
             List.of(Part.OLD_PRODUCERS, Part.HEAP_BUDGET),
             "Tollgate does not bound the heap on this broker: unsupported Kafka version",
             "Only a quota limits producer state. After a restart or a leader move, it charges a running"
-                    + " producer again unless a partition of its request has its ID. Entries that an earlier run has"
-                    + " packed are forgotten. Use a Tollgate release that supports this version"),
+                    + " producer again unless a partition of its request has its ID. Use a Tollgate release that"
+                    + " supports this version"),
     HEAP_BUDGET(
             List.of(Part.HEAP_BUDGET),
             "Tollgate does not bound the heap on this broker: unsupported Kafka version",
-            "Only a quota limits producer state. Entries that an earlier run has packed are forgotten. Use a"
-                    + " Tollgate release that supports this version"),
+            "Only a quota limits producer state. Use a Tollgate release that supports this version"),
     EXPIRED_PRODUCERS(
             List.of(Part.EXPIRED_PRODUCERS),
             "Tollgate does not recognise producers that Kafka drops at a start: unsupported Kafka version",
