@@ -2,10 +2,12 @@ package io.tollgate.kafka.pack;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tollgate.kafka.heap.snapshot.Needs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -33,6 +35,11 @@ class StoredFilesTest {
                 .toList();
         assertEquals(promised, loaded);
         assertEquals(promised.stream().filter(line -> line.endsWith("packed")).count(), snapshot.entriesOnlyPacked());
+    }
+
+    @Test
+    void the_file_of_needs_keeps_its_meaning() {
+        assertEquals(new Needs(true, 384 << 20), Needs.read(COMPAT.resolve("required-1")));
     }
 
     private static String line(PackedEntry entry, String file) {
