@@ -50,7 +50,7 @@ fn whole_snapshot_entries(heap_bytes: u64, settings: Settings, transactional_id_
     let usable_bytes = heap_bytes.saturating_sub(WORKING_BYTES).max(heap_bytes / 4);
     let limit_bytes =
         usable_bytes.min((heap_bytes as f64 * settings.heap_share / LEAST_SHARE_FOR_SNAPSHOTS) as u64);
-    let smallest_entry_bytes = if heap_bytes < WIDE_POINTERS_FROM { 264 } else { 352 };
+    let smallest_entry_bytes = if heap_bytes < WIDE_POINTERS_FROM { 264 } else { 360 };
     limit_bytes.saturating_sub(transactional_id_bytes) / smallest_entry_bytes
 }
 
