@@ -124,7 +124,8 @@ class HeapVersionsIT {
 
             TransactionalIds.await(client.connection(), "first");
             InitProducerIdResponseData second = TransactionalIds.await(client.connection(), "second");
-            long ids = 2 * 400 + "first".length() + "second".length();
+            int idBytes = version.version().endsWith("-scala212") ? 464 : 400;
+            long ids = 2 * idBytes + "first".length() + "second".length();
             if (version.version().startsWith("3.5.")) {
                 // It verifies nothing. The pause lets a count replace the sum of what was admitted.
                 Thread.sleep(WINDOW_MS / 4);

@@ -19,8 +19,6 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 public final class KafkaCoordinator implements Coordinator {
     private static final String PARTITIONS = "topicPartitions";
-    /** A new set has a table of so many slots. {@link ObjectSizes#transactionalId} includes it. */
-    private static final int LEAST_SLOTS = 16;
 
     private static final int SAMPLED_PARTITIONS = 16;
     /** A string and the header of its array. */
@@ -85,8 +83,9 @@ public final class KafkaCoordinator implements Coordinator {
         if (set instanceof Collection) {
             return 0;
         }
-        int slots = ((Object[]) Reflection.get(set, "table")).length;
-        return Math.max(0, slots - Math.max(LEAST_SLOTS, 3L * size)) * ObjectSizes.HERE.pointer();
+        // The sizes of an ID and of its partitions include so many slots.
+        long counted = Math.max(ScalaSet.HERE.leastSlots(), 3L * size);
+        return Math.max(0, ScalaSet.tableOf(set).length - counted) * ObjectSizes.HERE.pointer();
     }
 
     /** Kafka changes the set only under the ID's lock, and keeps no other reference to it. */

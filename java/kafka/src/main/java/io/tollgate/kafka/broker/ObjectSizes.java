@@ -35,14 +35,15 @@ public record ObjectSizes(
                     ? COMPRESSED
                     : UNCOMPRESSED;
 
-    public static final ObjectSizes HERE = NEAREST.with(batchesKept(), LAYOUT);
+    public static final ObjectSizes HERE = NEAREST.with(batchesKept(), LAYOUT, ScalaSet.HERE);
 
     /** What Kafka keeps up to version 4.4. The measured sizes include them. */
     private static final int USUAL_BATCHES = 5;
 
     private static final int BATCH_BYTES = 40;
+    private static final int NODE_BYTES = 24;
 
-    private ObjectSizes with(int batches, ObjectLayout layout) {
+    private ObjectSizes with(int batches, ObjectLayout layout, ScalaSet set) {
         // A batch's queue grows by doubling, so it has up to two places for each.
         int more = Math.max(0, batches - USUAL_BATCHES) * (BATCH_BYTES + 2 * pointer);
         return new ObjectSizes(
@@ -51,8 +52,8 @@ public record ObjectSizes(
                 layout.smallEntry(),
                 openTransaction + more,
                 verification,
-                transactionalId,
-                partition,
+                transactionalId + (set.leastSlots() - ScalaSet.USUAL.leastSlots()) * pointer,
+                partition - (set.hasNodes() ? 0 : NODE_BYTES),
                 sensor);
     }
 
