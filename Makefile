@@ -434,25 +434,13 @@ test-cost: engine-jni reports ## docs/measurements.md: what a request costs, in 
 test-start-cost: engine-jni reports ## docs/measurements.md: a broker's start and memory with and without the agent
 	$(IT) -Dit.test=StartCost
 
-# The store is compared with the agent of this commit, which keeps packed entries in the heap. The
-# class Probed names it, too. A shallow clone lacks it.
-BASELINE_JAR := target/baseline/cb48d99a.jar
-target/baseline/%.jar:
-	rm -rf $(@D)/$*
-	git clone --quiet --no-checkout . $(@D)/$*
-	git -C $(@D)/$* checkout --quiet --detach $*
-	$(MAKE) -C $(@D)/$* engine-jni
-	$(@D)/$*/scripts/maven package -Dmaven.test.skip -am -pl kafka
-	mv $(@D)/$*/java/kafka/target/tollgate-kafka-agent.jar $@
-	rm -rf $(@D)/$*
-
 # HEAP_MB is the guarded broker's heap beside a million entries. With QUICK=1, HeapStore only tries
 # smaller floods.
 HEAP_COSTS := HeapBytes,HeapAppend,HeapMillion,HeapNeighbour,HeapCollector,HeapFloodCost,HeapThread,HeapStore
-test-heap-cost: engine-jni reports $(BASELINE_JAR) ## docs/measurements.md: what packing and the store cost, in a quarter of an hour; TEST=HeapStore measures one part
+test-heap-cost: engine-jni reports ## docs/measurements.md: what packing and the store cost, in a quarter of an hour; TEST=HeapStore measures one part
 	$(IT) '-Dit.test=$(or $(TEST),$(HEAP_COSTS))' $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB)) $(if $(QUICK),-Dtollgate.quick=true)
 
-test-heap-day: engine-jni reports $(BASELINE_JAR) ## docs/measurements.md: PagerDuty's whole day in 128 MiB of heap, in eight minutes; COUNT=10000000 only tries it
+test-heap-day: engine-jni reports ## docs/measurements.md: PagerDuty's whole day in 128 MiB of heap, in eight minutes; COUNT=10000000 only tries it
 	$(IT) -Dit.test=HeapDay $(if $(COUNT),-Dtollgate.day.producers=$(COUNT))
 
 test-heap-ids: engine-jni reports ## docs/measurements.md: 2.5 million transactional IDs in 256 MiB, in half an hour; TEST=cpu or TEST=ids measures one part

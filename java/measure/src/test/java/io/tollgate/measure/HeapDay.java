@@ -10,13 +10,12 @@ import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.client.ClientRun;
 import java.nio.file.Path;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Sends PagerDuty's whole day into one partition of a broker with 128 MiB of heap, whose agent has
- * no setting. The baseline gets the same flood, until it first forgets a producer.
+ * no setting.
  */
 class HeapDay {
     private static final DocsPart PART = new DocsPart("docs/measurements.md", "test-heap-day");
@@ -41,11 +40,6 @@ class HeapDay {
 
     @Test
     void a_whole_day_of_the_flood_is_kept(@TempDir Path directory) throws Exception {
-        Flooded ofBaseline;
-        try (Probed baseline = new Probed(forDay(Probed.baseline("heap-day")), directory);
-                DayFlood flood = new DayFlood(baseline.broker(), day())) {
-            ofBaseline = send(baseline, flood);
-        }
         try (Probed guarded = new Probed(forDay(Guarded.broker("heap-day")), directory);
                 DayFlood flood = new DayFlood(guarded.broker(), day())) {
             BrokerProcess broker = guarded.broker();
@@ -65,18 +59,6 @@ class HeapDay {
             Took roll = guarded.medianRoll(TOPIC);
             Probed.assertNothingLost(broker);
 
-            DocsPart.show(List.of(
-                    List.of(format("%d MiB of heap", HEAP_MB), Probed.BASELINE, "with the store", "aim"),
-                    List.of(
-                            "producers, with none refused or forgotten",
-                            format("%,d", ofBaseline.kept()),
-                            format("%,d", flooded.kept()),
-                            format("%,d", DAY)),
-                    List.of(
-                            "longest wait of another writer, outside a roll, ms",
-                            format("%.0f", ofBaseline.longestWaitMs()),
-                            format("%.0f", flooded.longestWaitMs()),
-                            "50")));
             String kept = format(
                     "A broker with %d MiB of heap kept %,d producers, and refused none."
                             + " The other writer waited at most %.0f ms. ",

@@ -1,15 +1,12 @@
 package io.tollgate.measure;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
-import io.tollgate.it.broker.BuildTree;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
@@ -28,9 +25,6 @@ import org.apache.kafka.common.config.ConfigResource;
 
 /** A broker with a {@link LogProbe}. */
 final class Probed implements AutoCloseable {
-    /** The commit whose agent has no store, and keeps packed entries in the heap. */
-    static final String BASELINE = "cb48d99a";
-
     static final int MILLION = 1_000_000;
     /** Enough for two million of Kafka's entries, and for a snapshot of one million. */
     static final int STOCK_HEAP_MB = 1_024;
@@ -51,13 +45,6 @@ final class Probed implements AutoCloseable {
                 .jvmArgument("-Dcom.sun.management.jmxremote.serial.filter.pattern="
                         + "io.tollgate.measure.*;java.**;javax.**;!*")
                 .start();
-    }
-
-    /** Builds a broker with the agent of {@link #BASELINE}. */
-    static BrokerBuilder baseline(String name) {
-        Path jar = BuildTree.repository().resolve("target/baseline/" + BASELINE + ".jar");
-        assertTrue(Files.exists(jar), jar + " is missing: make test-heap-cost builds it");
-        return BrokerProcess.builder(name + "-baseline").agent(jar);
     }
 
     static Probed stock(Path directory) throws IOException, InterruptedException {
