@@ -83,6 +83,12 @@ public final class Block extends Chunk {
         return List.of(this);
     }
 
+    @Override
+    PackedEntry entryOf(long producerId) {
+        int index = indexOf(producerId);
+        return index < 0 ? null : BlockFormat.entryAt(bytes, 0, index, producerId);
+    }
+
     /** Returns the index of this producer's entry in {@link #entries}, or -1 if it has none. */
     int indexOf(long producerId) {
         return producerId > lastId() ? -1 : BlockFormat.indexOf(bytes, 0, producerId);

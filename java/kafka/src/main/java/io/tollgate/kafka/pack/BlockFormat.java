@@ -130,6 +130,21 @@ final class BlockFormat {
         return -1;
     }
 
+    /**
+     * Returns one entry of the block that begins at {@code at}. It skips the entries before that
+     * one, and creates no object for them.
+     *
+     * @param index the result of {@link #indexOf} for this producer ID
+     */
+    static PackedEntry entryAt(byte[] bytes, int at, int index, long producerId) {
+        Reader in = new Reader(bytes, at);
+        in.skipNumbers(in.count());
+        for (int i = 0; i < index; i++) {
+            in.skipEntry();
+        }
+        return in.entry(producerId);
+    }
+
     /** Returns the number of entries in the block that begins at {@code at}. */
     static int countAt(byte[] bytes, int at) {
         return new Reader(bytes, at).count();
@@ -235,13 +250,36 @@ final class BlockFormat {
             return (int) within(unsigned(), 1, MAX_ENTRIES, "number of entries");
         }
 
+        private int batchCount(int flags) {
+            int count = flags & BATCH_COUNT;
+            // A batch takes at least two bytes.
+            return count == MANY_BATCHES ? (int) within(unsigned(), 0, remaining() / 2, "number of batches") : count;
+        }
+
+        /** Moves past an entry, and only updates the running offset and timestamp. */
+        void skipEntry() {
+            int flags = next();
+            int batchCount = batchCount(flags);
+            skipIf(flags, HAS_EPOCH);
+            skipIf(flags, HAS_COORDINATOR);
+            for (int batch = 0; batch < batchCount; batch++) {
+                offset += (flags & HAS_DELTAS) != 0 ? signed() : 0;
+                skipIf(flags, HAS_SEQUENCES);
+                offset += signed();
+                timeMs += signed();
+            }
+            skipIf(flags, HAS_OWN_TIME);
+        }
+
+        private void skipIf(int flags, int flag) {
+            if ((flags & flag) != 0) {
+                unsigned();
+            }
+        }
+
         PackedEntry entry(long producerId) {
             int flags = next();
-            int batchCount = flags & BATCH_COUNT;
-            if (batchCount == MANY_BATCHES) {
-                // A batch takes at least two bytes.
-                batchCount = (int) within(unsigned(), 0, remaining() / 2, "number of batches");
-            }
+            int batchCount = batchCount(flags);
             long epoch = (flags & HAS_EPOCH) != 0 ? within(signed(), Short.MIN_VALUE, Short.MAX_VALUE, "epoch") : 0;
             int coordinatorEpoch = (flags & HAS_COORDINATOR) != 0 ? asInt(signed(), "coordinator epoch") : NONE;
             long[] batches = new long[batchCount * FIELDS];

@@ -33,11 +33,19 @@ public abstract class Chunk {
     /** Decodes the entries into a new list, sorted by producer ID. */
     public abstract List<PackedEntry> entries();
 
+    /** Returns this producer's entry, or null. It decodes no other entry. */
+    abstract PackedEntry entryOf(long producerId);
+
     /** Returns the entries as blocks, sorted by producer ID. It decodes as few as it can. */
     abstract List<Block> blocks();
 
     /** Returns a high estimate of the bytes that the entries take in a file. */
     abstract long fileBytes();
+
+    /** Whether the entries are in a file that is closed, so that each read of them fails. */
+    boolean isClosed() {
+        return false;
+    }
 
     long firstId() {
         return firstId;

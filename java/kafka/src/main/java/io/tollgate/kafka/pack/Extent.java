@@ -109,8 +109,20 @@ final class Extent extends Chunk {
         if (inSlice < 0 || removed.get(slice.firstIndex + inSlice)) {
             return null;
         }
-        PackedEntry entry = decode(slice).get(inSlice);
+        PackedEntry stored = BlockFormat.entryAt(slice.bytes, slice.at, inSlice, producerId);
+        PackedEntry entry = hasExtraBatches ? stored.asInSnapshot() : stored;
         return isExpired(entry) ? null : new Found(slice.firstIndex + inSlice, entry);
+    }
+
+    @Override
+    PackedEntry entryOf(long producerId) {
+        Found found = find(producerId);
+        return found == null ? null : found.entry;
+    }
+
+    @Override
+    boolean isClosed() {
+        return file.isClosed();
     }
 
     private static Slice sliceOf(long producerId, List<Slice> slices) {

@@ -107,17 +107,17 @@ public final class PackedEntries {
     /** Returns this producer's entry, or null if the list has none. */
     public PackedEntry find(long producerId) {
         Block block = blockOf(producerId);
-        int index = block == null ? -1 : block.indexOf(producerId);
-        return index < 0 ? null : block.entries().get(index);
+        return block == null ? null : block.entryOf(producerId);
     }
 
-    private Block blockOf(long producerId) {
+    /** Returns the only block that may have this producer's entry, or null if none may. */
+    Block blockOf(long producerId) {
         Page page = floor(pages, Page::firstId, producerId);
         return page == null ? null : floor(page.blocks(), Block::firstId, producerId);
     }
 
     /** Returns the last item whose first ID is at most {@code producerId}, or null. */
-    private static <T> T floor(List<T> sorted, ToLongFunction<T> firstId, long producerId) {
+    static <T> T floor(List<T> sorted, ToLongFunction<T> firstId, long producerId) {
         int low = 0;
         int high = sorted.size();
         while (low < high) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -30,6 +31,24 @@ class BlockFormatTest {
         }
     }
 
+    @Test
+    void each_entry_can_be_read_alone() {
+        for (int round = 0; round < 200; round++) {
+            List<PackedEntry> entries = Entries.extremeOnes(random.nextInt(1, BlockFormat.MAX_ENTRIES + 1), random);
+            Block block = new Block(entries);
+            entries.forEach(entry -> assertEquals(entry, block.entryOf(entry.producerId())));
+        }
+    }
+
+    @Test
+    void a_lookup_does_not_decode_the_later_entries() {
+        Block whole = new Block(Entries.nonTransactionalOnes(0, 100));
+        Block cut = new Block(Bounds.of(whole), Arrays.copyOf(whole.bytes(), whole.bytes().length - 1));
+        assertEquals(
+                Entries.nonTransactional(98, 98),
+                PackedEntries.EMPTY.withBlocks(List.of(cut)).find(98));
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {5, 6, 7, 8, 128, 5_000})
     void an_entry_may_have_any_number_of_batches(int count) {
@@ -41,6 +60,7 @@ class BlockFormatTest {
         List<PackedEntry> entries =
                 List.of(new PackedEntry(1, (short) 2, 3, 4, -1, batches), Entries.nonTransactional(2, 0));
         assertEquals(entries, BlockFormat.decode(BlockFormat.encode(entries)));
+        assertEquals(entries.get(1), new Block(entries).entryOf(2));
     }
 
     @ParameterizedTest
