@@ -1,14 +1,16 @@
 package io.tollgate.kafka.pack;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.LongStream;
 
 /**
  * The producer epoch and the last offset of each entry of a log at one moment. It copies 18 bytes
- * for each unpacked entry, and shares the immutable packed ones. It is not thread-safe.
+ * for each unpacked entry, and shares the immutable packed ones. So a lookup needs no lock, even if
+ * it reads the disk. It is not thread-safe.
  *
- * <p>The files of the {@link EntryStore} may be closed at any time. So if the log has entries on
- * disk, a producer that is not in the copy is looked up in the log as it is now.
+ * <p>A merge, an expiry or a truncation may close a file of the {@link EntryStore} at any time. A
+ * lookup that needs such a file takes a new copy, and further answers are those of that moment.
  */
 public final class LastBatches {
     /**
@@ -16,94 +18,82 @@ public final class LastBatches {
      *
      * @param lastOffset {@link PackedEntry#NONE} if the producer's entry has no batch
      */
-    public record LastBatch(short epoch, long lastOffset) {}
+    public record LastBatch(short epoch, long lastOffset) {
+        /** Returns the last batch of an entry, and null for null. */
+        static LastBatch of(PackedEntry entry) {
+            return entry == null ? null : new LastBatch(entry.epoch(), entry.lastOffset());
+        }
+    }
 
-    private final PackedEntries packed;
+    /**
+     * A log's entries at one moment. Each producer is in one of the three parts.
+     *
+     * @param stored the extents of each run of the store
+     */
+    record Copy(LastBatchTable unpacked, PackedEntries packed, List<List<Chunk>> stored, long storedCount) {}
+
     private final ProducerMap<?> map;
     private final Object logLock;
-    private final long storedCount;
-    private long[] ids;
-    private short[] epochs;
-    private long[] offsets;
-    private int size;
-    /**
-     * Whether {@link #ids}, {@link #epochs} and {@link #offsets} are sorted by producer ID. Sorting
-     * waits until the first lookup, so that it does not happen under the log's lock.
-     */
-    private boolean isSorted;
+    private final LastBatchCache cache = new LastBatchCache();
+    private Copy copy;
 
+    /** Copies the entries of a map. The caller must hold the log's lock. */
     LastBatches(ProducerMap<?> map, Object logLock) {
         this.map = map;
         this.logLock = logLock;
-        packed = map.packed();
-        storedCount = map.store().entries();
-        int unpackedCount = map.unpackedCount();
-        ids = new long[unpackedCount];
-        epochs = new short[unpackedCount];
-        offsets = new long[unpackedCount];
-    }
-
-    void add(PackedEntry unpacked) {
-        ids[size] = unpacked.producerId();
-        epochs[size] = unpacked.epoch();
-        offsets[size] = unpacked.lastOffset();
-        size++;
+        copy = map.copyLastBatches();
     }
 
     public long count() {
-        return size + packed.count() + storedCount;
+        return copy.unpacked.producerIds().length + copy.packed.count() + copy.storedCount;
     }
 
     /** Returns this producer's epoch and last offset, or null if the log had no entry for it. */
     public LastBatch find(long producerId) {
-        int index = indexOf(producerId);
-        if (index >= 0) {
-            return new LastBatch(epochs[index], offsets[index]);
+        LastBatch batch = copy.unpacked.find(producerId);
+        if (batch == null) {
+            batch = findIn(copy.packed.blockOf(producerId), producerId);
         }
-        PackedEntry entry = packed.find(producerId);
-        if (entry == null && storedCount > 0) {
-            synchronized (logLock) {
-                entry = map.peek(producerId);
+        // The oldest run is the largest, and so the most likely one to have the entry.
+        for (int run = 0; batch == null && run < copy.stored.size(); run++) {
+            Chunk extent = PackedEntries.floor(copy.stored.get(run), Chunk::firstId, producerId);
+            try {
+                batch = findIn(extent, producerId);
+            } catch (RuntimeException e) {
+                if (!extent.isClosed()) {
+                    throw e;
+                }
+                return findInNewCopy(producerId);
             }
         }
-        return entry == null ? null : new LastBatch(entry.epoch(), entry.lastOffset());
+        return batch;
+    }
+
+    /** Returns this producer's last batch in a chunk, or null. The chunk may be null. */
+    private LastBatch findIn(Chunk chunk, long producerId) {
+        return chunk == null || producerId > chunk.lastId() ? null : cache.find(chunk, producerId);
+    }
+
+    private LastBatch findInNewCopy(long producerId) {
+        synchronized (logLock) {
+            copy = map.copyLastBatches();
+            // Only the lock keeps the new copy's files open.
+            return LastBatch.of(map.peek(producerId));
+        }
     }
 
     /** Returns the producer IDs. Those on disk are read into the heap. */
     public LongStream producerIds() {
-        LongStream ofPacked = packed.blocks().stream()
+        if (copy.storedCount > 0) {
+            synchronized (logLock) {
+                copy = map.copyLastBatches();
+                return Arrays.stream(
+                        map.keySet().stream().mapToLong(Long::longValue).toArray());
+            }
+        }
+        LongStream ofPacked = copy.packed.blocks().stream()
                 .flatMap(block -> block.entries().stream())
                 .mapToLong(PackedEntry::producerId);
-        LongStream ofHeap = LongStream.concat(Arrays.stream(ids), ofPacked);
-        if (storedCount == 0) {
-            return ofHeap;
-        }
-        synchronized (logLock) {
-            long[] current = map.keySet().stream().mapToLong(Long::longValue).toArray();
-            return LongStream.concat(ofHeap, Arrays.stream(current)).distinct();
-        }
-    }
-
-    private int indexOf(long producerId) {
-        if (!isSorted) {
-            sort();
-        }
-        return Arrays.binarySearch(ids, producerId);
-    }
-
-    private void sort() {
-        long[] sortedIds = ids.clone();
-        Arrays.sort(sortedIds);
-        short[] sortedEpochs = new short[size];
-        long[] sortedOffsets = new long[size];
-        for (int i = 0; i < size; i++) {
-            int index = Arrays.binarySearch(sortedIds, ids[i]);
-            sortedEpochs[index] = epochs[i];
-            sortedOffsets[index] = offsets[i];
-        }
-        ids = sortedIds;
-        epochs = sortedEpochs;
-        offsets = sortedOffsets;
-        isSorted = true;
+        return LongStream.concat(Arrays.stream(copy.unpacked.producerIds()), ofPacked);
     }
 }

@@ -455,10 +455,14 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
      * Returns a compact copy of each producer's epoch and last offset, as Kafka's log cleaner needs
      * them. The caller must hold the log's lock.
      */
-    public synchronized LastBatches lastBatches(Object logLock) {
-        LastBatches batches = new LastBatches(this, logLock);
-        unpacked.values().forEach(entry -> batches.add(codec.toPacked(entry)));
-        return batches;
+    public LastBatches lastBatches(Object logLock) {
+        return new LastBatches(this, logLock);
+    }
+
+    synchronized LastBatches.Copy copyLastBatches() {
+        LastBatchTable copies = new LastBatchTable(unpacked.size());
+        unpacked.values().forEach(entry -> copies.add(codec.toPacked(entry)));
+        return new LastBatches.Copy(copies, packed, store.chunks(), store.entries());
     }
 
     /**

@@ -21,6 +21,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -151,12 +153,18 @@ class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owne
                 case 2, 3 -> store.sweepNext();
                 case 4 -> reload();
                 case 5 -> assertEquals(model, new HashMap<>(map));
+                case 6, 7 -> assertLastBatches(ids);
                 default -> assertTrue(map.size() >= model.size());
             }
         }
         assertEquals(List.copyOf(model.values()), Entries.of(map.freeze()));
         assertEquals(model.size(), map.size());
         assertTrue(store.entries() > 1_000, store.entries() + " entries");
+    }
+
+    private void assertLastBatches(List<Long> ids) {
+        LastBatches batches = map.lastBatches(this);
+        ids.forEach(id -> assertEquals(LastBatch.of(model.get(id)), batches.find(id)));
     }
 
     @Test
@@ -290,6 +298,40 @@ class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owne
         assertEquals(new LastBatch((short) 0, 5), batches.find(5));
         assertEquals(new LastBatch((short) 0, 6), batches.find(6));
         assertNull(batches.find(200));
+    }
+
+    @Test
+    void the_log_cleaner_reads_the_disk_without_the_lock_of_the_log() throws Exception {
+        moveAll(Entries.nonTransactionalOnes(0, 100));
+        LastBatches batches = map.lastBatches(this);
+        synchronized (this) {
+            assertEquals(
+                    new LastBatch((short) 0, 5),
+                    CompletableFuture.supplyAsync(() -> batches.find(5)).get(1, TimeUnit.MINUTES));
+        }
+    }
+
+    @Test
+    void the_log_cleaner_finds_each_entry_although_merges_close_its_files() throws IOException {
+        moveAll(Entries.nonTransactionalOnes(0, 20_000));
+        moveAll(Entries.nonTransactionalOnes(20_000, 21_000));
+        LastBatches batches = map.lastBatches(this);
+        for (long id = 0; id < 41_000; id++) {
+            if (id == 10_000) {
+                assertTrue(mergeIfDue() > 0);
+                map.get(30_000L);
+            }
+            assertEquals(new LastBatch((short) 0, id), batches.find(id));
+        }
+    }
+
+    @Test
+    void the_log_cleaner_fails_on_a_closed_store() throws IOException {
+        moveAll(Entries.nonTransactionalOnes(0, 100));
+        LastBatches batches = map.lastBatches(this);
+        store.close();
+        assertThrows(StoreException.class, () -> batches.find(5));
+        assertThrows(StoreException.class, () -> batches.find(5));
     }
 
     @Test

@@ -1,0 +1,98 @@
+package io.tollgate.kafka.pack;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.tollgate.kafka.pack.LastBatches.LastBatch;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class LastBatchCacheTest {
+    private static final int SIZE = BlockFormat.MAX_ENTRIES;
+    private static final int CHUNKS_IN_CACHE = LastBatchCache.MAX_ENTRIES / SIZE;
+
+    private final LastBatchCache cache = new LastBatchCache();
+    private int decodedChunks;
+    private int singleLookups;
+
+    /** A chunk that counts how it is read. */
+    private final class Counted extends Chunk {
+        private final Block block;
+
+        Counted(Block block) {
+            super(Bounds.of(block));
+            this.block = block;
+        }
+
+        @Override
+        public List<PackedEntry> entries() {
+            decodedChunks++;
+            return block.entries();
+        }
+
+        @Override
+        PackedEntry entryOf(long producerId) {
+            singleLookups++;
+            return block.entryOf(producerId);
+        }
+
+        @Override
+        List<Block> blocks() {
+            return block.blocks();
+        }
+
+        @Override
+        long fileBytes() {
+            return block.fileBytes();
+        }
+    }
+
+    private List<Counted> chunks(int count) {
+        return IntStream.range(0, count)
+                .mapToObj(i -> new Counted(new Block(Entries.nonTransactionalOnes((long) i * SIZE, SIZE))))
+                .toList();
+    }
+
+    /** Asks each chunk in turn for its first producer, then each for its second, and so on. */
+    private void askInTurns(List<Counted> chunks) {
+        for (int index = 0; index < SIZE; index++) {
+            for (Chunk chunk : chunks) {
+                long id = chunk.firstId() + index;
+                assertEquals(new LastBatch((short) 0, id), cache.find(chunk, id));
+            }
+        }
+    }
+
+    @Test
+    void each_range_of_ascending_ids_is_decoded_once() {
+        askInTurns(chunks(CHUNKS_IN_CACHE));
+        assertEquals(CHUNKS_IN_CACHE, decodedChunks);
+        assertEquals(CHUNKS_IN_CACHE * LastBatchCache.SINGLE_LOOKUPS, singleLookups);
+    }
+
+    @Test
+    void scattered_lookups_decode_no_chunk() {
+        askInTurns(chunks(CHUNKS_IN_CACHE + 1));
+        assertEquals(0, decodedChunks);
+    }
+
+    @Test
+    void it_forgets_the_oldest_chunk_when_it_is_full() {
+        List<Counted> chunks = chunks(CHUNKS_IN_CACHE + 1);
+        chunks.forEach(chunk -> askInTurns(List.of(chunk)));
+        askInTurns(chunks.subList(1, chunks.size()));
+        assertEquals(chunks.size(), decodedChunks);
+        askInTurns(chunks.subList(0, 1));
+        assertEquals(chunks.size() + 1, decodedChunks);
+    }
+
+    @Test
+    void a_gap_in_a_chunk_has_no_last_batch() {
+        Chunk chunk = new Block(List.of(Entries.committed(1, 5), Entries.nonTransactional(3, 7)));
+        for (int lookup = 0; lookup <= LastBatchCache.SINGLE_LOOKUPS; lookup++) {
+            assertNull(cache.find(chunk, 2));
+            assertEquals(new LastBatch((short) 1, PackedEntry.NONE), cache.find(chunk, 1));
+        }
+    }
+}
