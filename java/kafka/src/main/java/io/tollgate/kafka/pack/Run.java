@@ -32,10 +32,15 @@ final class Run {
     /** The index of the first extent that may need a sweep. */
     private int swept;
 
-    Run(RunFile file, List<Extent> extents) {
+    /**
+     * Creates a run.
+     *
+     * @param fileBytes the bytes of all blocks in the file, also of those that no extent has
+     */
+    Run(RunFile file, long fileBytes, List<Extent> extents) {
         this.file = file;
         this.extents = new ArrayList<>(extents);
-        fileBytes = extents.stream().mapToLong(Extent::fileBytes).sum();
+        this.fileBytes = fileBytes;
         extents.forEach(extent -> count(extent, 1));
     }
 

@@ -121,6 +121,7 @@ final class RunFiles {
         private final RunFile file;
         private final List<Extent> extents = new ArrayList<>();
         private Extent.Builder current;
+        private long fileBytes;
 
         Index(RunFile file, long position) {
             this.file = file;
@@ -137,7 +138,10 @@ final class RunFiles {
 
         private void endExtent() {
             Extent extent = current.build();
-            if (extent.count() > 0) {
+            fileBytes += extent.fileBytes();
+            // After a truncation, the file has many entries that are too new. Their producers are
+            // about to be replayed, and each lookup would read an extent in vain.
+            if (extent.remaining() > 0) {
                 extents.add(extent);
             }
             current = new Extent.Builder(file, current.end());
@@ -145,7 +149,7 @@ final class RunFiles {
 
         Run build() {
             endExtent();
-            return new Run(file, extents);
+            return new Run(file, fileBytes, extents);
         }
     }
 }

@@ -335,6 +335,23 @@ class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owne
     }
 
     @Test
+    void a_replay_does_not_read_the_part_of_an_adopted_file_that_a_truncation_has_removed() throws IOException {
+        moveAll(Entries.nonTransactionalOnes(0, 20_000));
+        Path file = reload();
+        long wholeBytes = store.fileBytes();
+        map.clear();
+        store.adopt(PackedFile.open(file), entry -> entry.existedAt(5_000));
+        assertEquals(wholeBytes, store.fileBytes());
+        try (RandomAccessFile cut = new RandomAccessFile(file.toFile(), "rw")) {
+            // A read of the second half fails from here on.
+            cut.setLength(cut.length() / 2);
+        }
+        for (long id = 0; id < 20_000; id++) {
+            assertEquals(id < 5_000, map.containsKey(id));
+        }
+    }
+
+    @Test
     void the_producer_ids_of_overlapping_runs_come_once_although_a_merge_intervenes() throws IOException {
         for (int run = 0; run < 2; run++) {
             int remainder = run;
