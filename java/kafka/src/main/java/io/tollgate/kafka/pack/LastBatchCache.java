@@ -33,10 +33,18 @@ final class LastBatchCache {
     /** The sum of the chunks' {@linkplain #weightOf weights}. */
     private int weight;
 
+    private long singleLookups;
+
+    /** Returns the number of lookups so far that have decoded a single entry. */
+    long singleLookups() {
+        return singleLookups;
+    }
+
     /** Returns this producer's last batch, or null if the chunk has no entry for it. */
     LastBatch find(Chunk chunk, long producerId) {
         Slot slot = slotOf(chunk);
         if (slot.table == null && slot.lookups++ < SINGLE_LOOKUPS) {
+            singleLookups++;
             return LastBatch.of(chunk.entryOf(producerId));
         }
         if (slot.table == null) {

@@ -2,9 +2,10 @@ package io.tollgate.kafka.pack;
 
 import io.tollgate.kafka.pack.LastBatches.LastBatch;
 import java.util.Arrays;
+import java.util.stream.LongStream;
 
 /**
- * The epochs and last offsets of a fixed number of producers, in 18 bytes each. Add all entries
+ * The epochs and last offsets of up to a fixed number of producers, in 18 bytes each. Add all entries
  * before the first lookup. Not thread-safe.
  */
 final class LastBatchTable {
@@ -19,10 +20,10 @@ final class LastBatchTable {
      */
     private boolean isSorted = true;
 
-    LastBatchTable(int entries) {
-        ids = new long[entries];
-        epochs = new short[entries];
-        offsets = new long[entries];
+    LastBatchTable(int capacity) {
+        ids = new long[capacity];
+        epochs = new short[capacity];
+        offsets = new long[capacity];
     }
 
     void add(PackedEntry entry) {
@@ -33,22 +34,44 @@ final class LastBatchTable {
         size++;
     }
 
+    int size() {
+        return size;
+    }
+
+    /** Returns the highest last offset. The table must not be empty. */
+    long highestOffset() {
+        return Arrays.stream(offsets, 0, size).max().orElseThrow();
+    }
+
+    /** Removes the producers whose last offset is this one or higher. */
+    void removeFrom(long offset) {
+        int kept = 0;
+        for (int i = 0; i < size; i++) {
+            if (offsets[i] < offset) {
+                ids[kept] = ids[i];
+                epochs[kept] = epochs[i];
+                offsets[kept] = offsets[i];
+                kept++;
+            }
+        }
+        size = kept;
+    }
+
     /** Returns this producer's last batch, or null if the table lacks it. */
     LastBatch find(long producerId) {
         if (!isSorted) {
             sort();
         }
-        int index = Arrays.binarySearch(ids, producerId);
+        int index = Arrays.binarySearch(ids, 0, size, producerId);
         return index < 0 ? null : new LastBatch(epochs[index], offsets[index]);
     }
 
-    /** Returns the producer IDs. The caller must not change the array. */
-    long[] producerIds() {
-        return ids;
+    LongStream producerIds() {
+        return Arrays.stream(ids, 0, size);
     }
 
     private void sort() {
-        long[] sortedIds = ids.clone();
+        long[] sortedIds = Arrays.copyOf(ids, size);
         Arrays.sort(sortedIds);
         short[] sortedEpochs = new short[size];
         long[] sortedOffsets = new long[size];

@@ -1,7 +1,5 @@
 package io.tollgate.kafka.pack;
 
-import java.util.Arrays;
-import java.util.List;
 import java.util.stream.LongStream;
 
 /**
@@ -25,75 +23,59 @@ public final class LastBatches {
         }
     }
 
-    /**
-     * A log's entries at one moment. Each producer is in one of the three parts.
-     *
-     * @param stored the extents of each run of the store
-     */
-    record Copy(LastBatchTable unpacked, PackedEntries packed, List<List<Chunk>> stored, long storedCount) {}
-
     private final ProducerMap<?> map;
     private final Object logLock;
-    private final LastBatchCache cache = new LastBatchCache();
-    private Copy copy;
+
+    // The copy. Each producer is in one of these two.
+    private LastBatchTable unpacked;
+    private PackedLastBatches packed;
 
     /** Copies the entries of a map. The caller must hold the log's lock. */
     LastBatches(ProducerMap<?> map, Object logLock) {
         this.map = map;
         this.logLock = logLock;
-        copy = map.copyLastBatches();
+        copy();
+    }
+
+    private void copy() {
+        // Tiered storage clears the map without the log's lock.
+        synchronized (map) {
+            LastBatchTable ofUnpacked = map.unpackedLastBatches();
+            packed = new PackedLastBatches(map.packedOnes(), PackedLastBatches.MAX_WINDOW_ENTRIES);
+            unpacked = ofUnpacked;
+        }
     }
 
     public long count() {
-        return copy.unpacked.producerIds().length + copy.packed.count() + copy.storedCount;
+        return unpacked.size() + packed.count();
     }
 
     /** Returns this producer's epoch and last offset, or null if the log had no entry for it. */
     public LastBatch find(long producerId) {
-        LastBatch batch = copy.unpacked.find(producerId);
-        if (batch == null) {
-            batch = findIn(copy.packed.blockOf(producerId), producerId);
-        }
-        // The oldest run is the largest, and so the most likely one to have the entry.
-        for (int run = 0; batch == null && run < copy.stored.size(); run++) {
-            Chunk extent = PackedEntries.floor(copy.stored.get(run), Chunk::firstId, producerId);
-            try {
-                batch = findIn(extent, producerId);
-            } catch (RuntimeException e) {
-                if (!extent.isClosed()) {
-                    throw e;
-                }
-                return findInNewCopy(producerId);
+        LastBatch batch = unpacked.find(producerId);
+        try {
+            return batch != null ? batch : packed.find(producerId);
+        } catch (RuntimeException e) {
+            if (!packed.hasClosedFile()) {
+                throw e;
             }
-        }
-        return batch;
-    }
-
-    /** Returns this producer's last batch in a chunk, or null. The chunk may be null. */
-    private LastBatch findIn(Chunk chunk, long producerId) {
-        return chunk == null || producerId > chunk.lastId() ? null : cache.find(chunk, producerId);
-    }
-
-    private LastBatch findInNewCopy(long producerId) {
-        synchronized (logLock) {
-            copy = map.copyLastBatches();
-            // Only the lock keeps the new copy's files open.
-            return LastBatch.of(map.peek(producerId));
-        }
-    }
-
-    /** Returns the producer IDs. Those on disk are read into the heap. */
-    public LongStream producerIds() {
-        if (copy.storedCount > 0) {
             synchronized (logLock) {
-                copy = map.copyLastBatches();
-                return Arrays.stream(
-                        map.keySet().stream().mapToLong(Long::longValue).toArray());
+                copy();
+                // Only the lock keeps the new copy's files open.
+                return LastBatch.of(map.peek(producerId));
             }
         }
-        LongStream ofPacked = copy.packed.blocks().stream()
-                .flatMap(block -> block.entries().stream())
-                .mapToLong(PackedEntry::producerId);
-        return LongStream.concat(Arrays.stream(copy.unpacked.producerIds()), ofPacked);
+    }
+
+    /** Returns the producer IDs. If some are on disk, it takes a new copy, and reads them all. */
+    public LongStream producerIds() {
+        if (!packed.isOnDisk()) {
+            return LongStream.concat(unpacked.producerIds(), packed.producerIds());
+        }
+        synchronized (logLock) {
+            copy();
+            return LongStream.of(LongStream.concat(unpacked.producerIds(), packed.producerIds())
+                    .toArray());
+        }
     }
 }

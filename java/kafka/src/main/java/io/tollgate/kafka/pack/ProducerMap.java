@@ -459,10 +459,15 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
         return new LastBatches(this, logLock);
     }
 
-    synchronized LastBatches.Copy copyLastBatches() {
+    synchronized LastBatchTable unpackedLastBatches() {
         LastBatchTable copies = new LastBatchTable(unpacked.size());
         unpacked.values().forEach(entry -> copies.add(codec.toPacked(entry)));
-        return new LastBatches.Copy(copies, packed, store.chunks(), store.entries());
+        return copies;
+    }
+
+    /** Returns an immutable copy of the packed entries. Its count may include expired ones. */
+    synchronized ImmutableEntries packedOnes() {
+        return new ImmutableEntries(List.of(), packed, store.chunks(), store.entries());
     }
 
     /**
@@ -516,7 +521,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     }
 
     private List<Chunk> chunks() {
-        return new ImmutableEntries(List.of(), packed, store.chunks(), 0).chunks();
+        return packedOnes().chunks();
     }
 
     /** A live view of the map's keys, values or entries. Its user must hold the log's lock. */

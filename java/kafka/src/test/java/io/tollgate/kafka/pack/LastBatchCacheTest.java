@@ -13,49 +13,16 @@ class LastBatchCacheTest {
     private static final int CHUNKS_IN_CACHE = LastBatchCache.MAX_ENTRIES / SIZE;
 
     private final LastBatchCache cache = new LastBatchCache();
-    private int decodedChunks;
-    private int singleLookups;
+    private final CountedChunks counted = new CountedChunks();
 
-    /** A chunk that counts how it is read. */
-    private final class Counted extends Chunk {
-        private final Block block;
-
-        Counted(Block block) {
-            super(Bounds.of(block));
-            this.block = block;
-        }
-
-        @Override
-        public List<PackedEntry> entries() {
-            decodedChunks++;
-            return block.entries();
-        }
-
-        @Override
-        PackedEntry entryOf(long producerId) {
-            singleLookups++;
-            return block.entryOf(producerId);
-        }
-
-        @Override
-        List<Block> blocks() {
-            return block.blocks();
-        }
-
-        @Override
-        long fileBytes() {
-            return block.fileBytes();
-        }
-    }
-
-    private List<Counted> chunks(int count) {
+    private List<Chunk> chunks(int count) {
         return IntStream.range(0, count)
-                .mapToObj(i -> new Counted(new Block(Entries.nonTransactionalOnes((long) i * SIZE, SIZE))))
+                .mapToObj(i -> counted.of(new Block(Entries.nonTransactionalOnes((long) i * SIZE, SIZE))))
                 .toList();
     }
 
     /** Asks each chunk in turn for its first producer, then each for its second, and so on. */
-    private void askInTurns(List<Counted> chunks) {
+    private void askInTurns(List<Chunk> chunks) {
         for (int index = 0; index < SIZE; index++) {
             for (Chunk chunk : chunks) {
                 long id = chunk.firstId() + index;
@@ -67,24 +34,24 @@ class LastBatchCacheTest {
     @Test
     void each_range_of_ascending_ids_is_decoded_once() {
         askInTurns(chunks(CHUNKS_IN_CACHE));
-        assertEquals(CHUNKS_IN_CACHE, decodedChunks);
-        assertEquals(CHUNKS_IN_CACHE * LastBatchCache.SINGLE_LOOKUPS, singleLookups);
+        assertEquals(CHUNKS_IN_CACHE, counted.decoded);
+        assertEquals(CHUNKS_IN_CACHE * LastBatchCache.SINGLE_LOOKUPS, counted.singleLookups);
     }
 
     @Test
     void scattered_lookups_decode_no_chunk() {
         askInTurns(chunks(CHUNKS_IN_CACHE + 1));
-        assertEquals(0, decodedChunks);
+        assertEquals(0, counted.decoded);
     }
 
     @Test
     void it_forgets_the_oldest_chunk_when_it_is_full() {
-        List<Counted> chunks = chunks(CHUNKS_IN_CACHE + 1);
+        List<Chunk> chunks = chunks(CHUNKS_IN_CACHE + 1);
         chunks.forEach(chunk -> askInTurns(List.of(chunk)));
         askInTurns(chunks.subList(1, chunks.size()));
-        assertEquals(chunks.size(), decodedChunks);
+        assertEquals(chunks.size(), counted.decoded);
         askInTurns(chunks.subList(0, 1));
-        assertEquals(chunks.size() + 1, decodedChunks);
+        assertEquals(chunks.size() + 1, counted.decoded);
     }
 
     @Test

@@ -1,0 +1,37 @@
+package io.tollgate.kafka.pack;
+
+import java.util.List;
+
+/** Creates chunks, and counts how they are read. */
+final class CountedChunks {
+    /** The times that a whole chunk was decoded. */
+    int decoded;
+
+    int singleLookups;
+
+    Chunk of(Block block) {
+        return new Chunk(Bounds.of(block)) {
+            @Override
+            public List<PackedEntry> entries() {
+                decoded++;
+                return block.entries();
+            }
+
+            @Override
+            PackedEntry entryOf(long producerId) {
+                singleLookups++;
+                return block.entryOf(producerId);
+            }
+
+            @Override
+            List<Block> blocks() {
+                return block.blocks();
+            }
+
+            @Override
+            long fileBytes() {
+                return block.fileBytes();
+            }
+        };
+    }
+}
