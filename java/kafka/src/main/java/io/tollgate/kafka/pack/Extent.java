@@ -27,13 +27,16 @@ final class Extent extends Chunk {
     private static final long NOTHING_EXPIRED = Long.MIN_VALUE;
     private static final BitSet NOTHING_REMOVED = new BitSet(0);
 
+    /** Each thread's buffer for {@link #find}. A new array would cost as much as the read. */
+    private static final ThreadLocal<byte[]> LOOKUP_BUFFER = ThreadLocal.withInitial(() -> new byte[TARGET_BYTES]);
+
     /** A live entry, and its index among all entries of its extent. */
     record Found(int index, PackedEntry entry) {}
 
     /**
      * One encoded block of an extent.
      *
-     * @param bytes the bytes of the whole extent
+     * @param bytes an array that begins with the whole extent
      * @param at the index of the block's first byte
      * @param firstIndex the index of the block's first entry among all entries of the extent
      */
@@ -104,7 +107,8 @@ final class Extent extends Chunk {
 
     /** Returns this producer's live entry, or null. */
     Found find(long producerId) {
-        Slice slice = sliceOf(producerId, read());
+        byte[] buffer = length <= TARGET_BYTES ? LOOKUP_BUFFER.get() : new byte[length];
+        Slice slice = sliceOf(producerId, read(buffer));
         int inSlice = BlockFormat.indexOf(slice.bytes, slice.at, producerId);
         if (inSlice < 0 || removed.get(slice.firstIndex + inSlice)) {
             return null;
@@ -258,7 +262,11 @@ final class Extent extends Chunk {
     }
 
     private List<Slice> read() {
-        byte[] bytes = file.read(position, length, checksum);
+        return read(new byte[length]);
+    }
+
+    private List<Slice> read(byte[] bytes) {
+        file.read(position, length, checksum, bytes);
         ByteBuffer lengths = ByteBuffer.wrap(bytes);
         List<Slice> slices = new ArrayList<>();
         int index = 0;

@@ -29,11 +29,13 @@ final class RunFile {
         this.failed = failed;
     }
 
-    /** Returns these bytes of the file, after comparing their CRC-32C with {@code checksum}. */
-    byte[] read(long position, int length, int checksum) {
-        byte[] bytes = new byte[length];
+    /**
+     * Reads a part of the file into the beginning of {@code bytes}, and compares its CRC-32C with
+     * {@code checksum}.
+     */
+    void read(long position, int length, int checksum, byte[] bytes) {
         try {
-            readFully(position, bytes);
+            readFully(position, length, bytes);
         } catch (IOException e) {
             throw failed.apply(
                     e instanceof ClosedChannelException
@@ -41,19 +43,18 @@ final class RunFile {
                             : new IOException("a file of its producers cannot be read (" + e + ")", e));
         }
         CRC32C found = new CRC32C();
-        found.update(bytes);
+        found.update(bytes, 0, length);
         if ((int) found.getValue() != checksum) {
             throw failed.apply(new IOException("a file of its producers has a wrong checksum at byte " + position));
         }
-        return bytes;
     }
 
-    private synchronized void readFully(long position, byte[] bytes) throws IOException {
+    private synchronized void readFully(long position, int length, byte[] bytes) throws IOException {
         if (isClosed) {
             throw new ClosedChannelException();
         }
         file.seek(position);
-        file.readFully(bytes);
+        file.readFully(bytes, 0, length);
     }
 
     boolean isClosed() {

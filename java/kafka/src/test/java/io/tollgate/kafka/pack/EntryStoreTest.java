@@ -9,9 +9,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
 import io.tollgate.kafka.pack.LastBatches.LastBatch;
 import java.io.IOException;
 import java.io.RandomAccessFile;
+import java.lang.management.ManagementFactory;
 import java.nio.channels.ClosedChannelException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -239,6 +241,20 @@ class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owne
         assertThrows(StoreException.class, () -> map.put(5L, Entries.nonTransactional(5, 9)));
         assertThrows(StoreException.class, () -> map.lastBatches(this).find(5));
         assertThrows(StoreException.class, () -> new HashMap<>(map));
+    }
+
+    @Test
+    void a_lookup_allocates_far_less_than_it_reads() throws IOException {
+        moveAll(Entries.nonTransactionalOnes(0, 20_000));
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        map.containsKey(0L);
+        int lookups = 10_000;
+        long before = threads.getCurrentThreadAllocatedBytes();
+        for (long id = 0; id < lookups; id++) {
+            assertTrue(map.containsKey(id));
+        }
+        long bytes = (threads.getCurrentThreadAllocatedBytes() - before) / lookups;
+        assertTrue(bytes < Extent.TARGET_BYTES / 2, bytes + " bytes for each lookup");
     }
 
     @Test
