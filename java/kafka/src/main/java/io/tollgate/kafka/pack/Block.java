@@ -89,6 +89,15 @@ public final class Block extends Chunk {
         return index < 0 ? null : BlockFormat.entryAt(bytes, 0, index, producerId);
     }
 
+    /**
+     * Returns a block that also has this entry, without decoding the others. Returns null if this
+     * block is full, or has an entry of that producer.
+     */
+    Block with(PackedEntry entry) {
+        byte[] more = count() == BlockFormat.MAX_ENTRIES ? null : BlockFormat.insert(bytes, entry);
+        return more == null ? null : new Block(Bounds.of(this, entry), more);
+    }
+
     /** Returns the index of this producer's entry in {@link #entries}, or -1 if it has none. */
     int indexOf(long producerId) {
         return producerId > lastId() ? -1 : BlockFormat.indexOf(bytes, 0, producerId);

@@ -60,7 +60,7 @@ final class BlockFormat {
 
     /** Returns the bytes of a block with these entries, which must be sorted by producer ID. */
     static byte[] encode(List<PackedEntry> entries) {
-        Writer out = new Writer(entries.size());
+        Writer out = Writer.forEntries(entries.size());
         out.unsigned(entries.size());
         long previousId = 0;
         for (PackedEntry entry : entries) {
@@ -78,7 +78,7 @@ final class BlockFormat {
      * The result is the same as that of {@link #encode(List)}.
      */
     static byte[] encode(NonTransactionalRows rows) {
-        Writer out = new Writer(rows.count());
+        Writer out = Writer.forEntries(rows.count());
         out.unsigned(rows.count());
         for (int row = 0; row < rows.count(); row++) {
             out.unsigned(rows.producerId(row) - (row == 0 ? 0 : rows.producerId(row - 1)));
@@ -86,6 +86,55 @@ final class BlockFormat {
         for (int row = 0; row < rows.count(); row++) {
             out.row(rows, row);
         }
+        return out.toArray();
+    }
+
+    /**
+     * Returns the bytes of a block that also has this entry, or null if the block has its producer
+     * ID already. The block must not be full. The result is the same as that of {@link
+     * #encode(List)}, but most bytes are only copied.
+     */
+    static byte[] insert(byte[] bytes, PackedEntry entry) {
+        Reader in = new Reader(bytes, 0);
+        int count = in.count();
+        int idsAt = in.position();
+        // Find the entry's index, the position of the ID that has it now, and the IDs on each side.
+        int index = 0;
+        int nextIdAt = idsAt;
+        long idBefore = 0;
+        long nextId = in.unsigned();
+        while (index < count && nextId < entry.producerId()) {
+            index++;
+            nextIdAt = in.position();
+            idBefore = nextId;
+            nextId += index < count ? in.unsigned() : 0;
+        }
+        if (nextId == entry.producerId()) {
+            return null;
+        }
+
+        Writer out = new Writer(bytes.length + Writer.SPARE_BYTES);
+        out.unsigned(count + 1);
+        out.put(bytes, idsAt, nextIdAt - idsAt);
+        out.unsigned(entry.producerId() - idBefore);
+        if (index < count) {
+            out.unsigned(nextId - entry.producerId());
+        }
+
+        int unchangedAt = in.position();
+        in.skipNumbers(Math.max(0, count - index - 1));
+        for (int i = 0; i < index; i++) {
+            in.skipEntry();
+        }
+        out.put(bytes, unchangedAt, in.position() - unchangedAt);
+        out.offset = in.offset;
+        out.timeMs = in.timeMs;
+        out.entry(entry);
+        // The next entries change, until the running values are the same as in the old block.
+        while (in.remaining() > 0 && (out.offset != in.offset || out.timeMs != in.timeMs)) {
+            out.entry(in.entry(NONE));
+        }
+        out.put(bytes, in.position(), in.remaining());
         return out.toArray();
     }
 
@@ -158,12 +207,19 @@ final class BlockFormat {
     }
 
     private static final class Writer extends NumberWriter {
+        /** The bytes that a first entry usually takes at most. */
+        static final int SPARE_BYTES = 32;
+
         // The last offset and timestamp of the previous batch, which may be another entry's.
         private long offset;
         private long timeMs;
 
-        Writer(int entries) {
-            super(32 + 8 * entries);
+        Writer(int expectedBytes) {
+            super(expectedBytes);
+        }
+
+        static Writer forEntries(int count) {
+            return new Writer(SPARE_BYTES + 8 * count);
         }
 
         void entry(PackedEntry entry) {

@@ -34,6 +34,15 @@ final class Bounds {
         return bounds;
     }
 
+    /** Returns the bounds of a chunk with one further entry, which may have any producer ID. */
+    static Bounds of(Chunk chunk, PackedEntry entry) {
+        Bounds bounds = of(chunk);
+        bounds.add(entry.producerId(), entry.lastTimeMs(), entry.isTransactional(), entry.rank());
+        bounds.firstId = Math.min(chunk.firstId(), entry.producerId());
+        bounds.lastId = Math.max(chunk.lastId(), entry.producerId());
+        return bounds;
+    }
+
     private void add(long producerId, long timeMs, boolean isTransactional, long rank) {
         firstId = count == 0 ? producerId : firstId;
         lastId = producerId;

@@ -38,6 +38,16 @@ public final class PackedEntries {
          * @param lastId the highest ID that belongs in this block: one below the next block's first
          */
         void apply(List<PackedEntry> entries, long lastId, PagesBuilder result);
+
+        /**
+         * Returns a changed block if that needs no decoding. Otherwise it does nothing, and returns
+         * null.
+         *
+         * @param lastId as for {@link #apply}
+         */
+        default Block tryApply(Block block, long lastId) {
+            return null;
+        }
     }
 
     private final List<Page> pages;
@@ -242,15 +252,19 @@ public final class PackedEntries {
         for (int i = 0; i < blocks.size(); i++) {
             Block block = blocks.get(i);
             long lastId = i + 1 < blocks.size() ? blocks.get(i + 1).firstId() - 1 : lastIdOfPage;
-            if (edit.touches(block.firstId(), lastId)) {
-                edit.apply(block.entries(), lastId, result);
+            Block edited = edit.touches(block.firstId(), lastId) ? edit.tryApply(block, lastId) : block;
+            if (edited != null) {
+                result.add(edited);
             } else {
-                result.add(block);
+                edit.apply(block.entries(), lastId, result);
             }
         }
     }
 
     private static final class Merge implements Edit {
+        /** The most entries that are inserted into a block one by one. More are faster together. */
+        private static final int MAX_INSERTS = 3;
+
         private final List<PackedEntry> added;
         private int next;
 
@@ -274,6 +288,26 @@ public final class PackedEntries {
                 }
             }
             addUpTo(lastId, result);
+        }
+
+        /** Inserts a few new producers. With random IDs, most blocks get only one at a time. */
+        @Override
+        public Block tryApply(Block block, long lastId) {
+            int end = next;
+            while (end < added.size() && added.get(end).producerId() <= lastId) {
+                end++;
+                if (end - next > MAX_INSERTS) {
+                    return null;
+                }
+            }
+            Block edited = block;
+            for (int i = next; i < end && edited != null; i++) {
+                edited = edited.with(added.get(i));
+            }
+            if (edited != null) {
+                next = end;
+            }
+            return edited;
         }
 
         private void addUpTo(long lastId, PagesBuilder result) {

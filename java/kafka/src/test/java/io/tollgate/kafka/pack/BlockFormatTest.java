@@ -1,6 +1,8 @@
 package io.tollgate.kafka.pack;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -38,6 +40,43 @@ class BlockFormatTest {
             Block block = new Block(entries);
             entries.forEach(entry -> assertEquals(entry, block.entryOf(entry.producerId())));
         }
+    }
+
+    @Test
+    void an_insertion_gives_the_same_block_as_encoding_all_entries() {
+        for (int round = 0; round < 3_000; round++) {
+            List<PackedEntry> entries = Entries.extremeOnes(round % 2 == 0 ? 4 : BlockFormat.MAX_ENTRIES, random);
+            if (entries.size() > 1) {
+                Block whole = new Block(entries);
+                PackedEntry entry = entries.remove(random.nextInt(entries.size()));
+                Block inserted = new Block(entries).with(entry);
+                assertArrayEquals(whole.bytes(), inserted.bytes());
+                assertEquals(boundsOf(whole), boundsOf(inserted));
+                assertNull(whole.with(entry));
+            }
+        }
+        Block full = new Block(Entries.nonTransactionalOnes(1, BlockFormat.MAX_ENTRIES));
+        assertNull(full.with(Entries.nonTransactional(0, 0)));
+    }
+
+    private static List<Number> boundsOf(Block block) {
+        return List.of(
+                block.firstId(),
+                block.lastId(),
+                block.count(),
+                block.transactionalCount(),
+                block.oldestTimeMs(),
+                block.newestTimeMs(),
+                block.highestRank(false));
+    }
+
+    @Test
+    void a_new_producer_does_not_decode_the_later_entries() {
+        Block whole = new Block(Entries.nonTransactionalOnes(1, 100));
+        Block cut = new Block(Bounds.of(whole), Arrays.copyOf(whole.bytes(), whole.bytes().length - 1));
+        List<PackedEntry> added = List.of(Entries.nonTransactional(0, 0));
+        assertEquals(
+                101, PackedEntries.EMPTY.withBlocks(List.of(cut)).with(added).count());
     }
 
     @Test
