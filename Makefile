@@ -43,7 +43,7 @@ CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers t
 CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-schedules test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
-ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-day test-heap-ids test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
+ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-walks test-heap-day test-heap-ids test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 # Parts that no level names, for help-all.
 SINGLE_PARTS := test-c soak rates
 
@@ -439,6 +439,9 @@ test-start-cost: engine-jni reports ## docs/measurements.md: a broker's start an
 HEAP_COSTS := HeapBytes,HeapAppend,HeapMillion,HeapNeighbour,HeapCollector,HeapFloodCost,HeapThread,HeapStore
 test-heap-cost: engine-jni reports ## docs/measurements.md: what packing and the store cost, in a quarter of an hour; TEST=HeapStore measures one part
 	$(IT) '-Dit.test=$(or $(TEST),$(HEAP_COSTS))' $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB)) $(if $(QUICK),-Dtollgate.quick=true)
+
+test-heap-walks: engine-jni reports ## docs/measurements.md: Kafka's walks over packed state, in five minutes; WALKS=compaction,expiry,replay,roll,describe,load,list selects some
+	$(IT) -Dit.test=Walks -Dtollgate.walks=$(WALKS)
 
 test-heap-day: engine-jni reports ## docs/measurements.md: PagerDuty's whole day in 128 MiB of heap, in eight minutes; COUNT=10000000 only tries it
 	$(IT) -Dit.test=HeapDay $(if $(COUNT),-Dtollgate.day.producers=$(COUNT))

@@ -10,10 +10,12 @@ import io.tollgate.it.client.Coordination.Pending;
 import io.tollgate.it.client.RawProducer;
 import io.tollgate.it.client.TransactionalIds;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.IntFunction;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
@@ -27,6 +29,9 @@ import org.apache.kafka.common.protocol.Errors;
 final class Checkpoints implements AutoCloseable {
     static final int SUBTASKS = 100;
     static final IntFunction<String> FLINK_NAMES = n -> "orders-sink-" + n % SUBTASKS + "-" + n / SUBTASKS;
+    static final IntFunction<String> UUIDS =
+            n -> UUID.nameUUIDFromBytes(Integer.toString(n).getBytes(StandardCharsets.UTF_8))
+                    .toString();
 
     private static final String TOPIC = "orders";
     private static final int TIMEOUT_MS = 900_000;

@@ -18,11 +18,20 @@ final class CpuTime {
     /** The share of a core below which a broker is idle. */
     private static final double IDLE_SHARE = 0.1;
 
+    private static final String ALL_BUT_COMPILER = "(?!C1 |C2 |Sweeper)";
+
     private final Path threads;
+    private final String names;
     private final Map<Path, Long> atStart;
 
     /** Starts the stopwatch. */
     CpuTime(BrokerProcess broker) throws IOException, JMException {
+        this(broker, ALL_BUT_COMPILER);
+    }
+
+    /** Starts a stopwatch for the threads whose names begin with this pattern. */
+    CpuTime(BrokerProcess broker, String names) throws IOException, JMException {
+        this.names = names;
         threads = Proc.of(broker).resolve("task");
         atStart = read();
     }
@@ -42,19 +51,7 @@ final class CpuTime {
                 .sum();
     }
 
-    /**
-     * Returns the CPU time of the threads whose names begin with this pattern, since their start.
-     */
-    static long nanosSinceStart(BrokerProcess broker, String names) throws IOException, JMException {
-        return new CpuTime(broker)
-                .read(names).values().stream().mapToLong(Long::longValue).sum();
-    }
-
     private Map<Path, Long> read() throws IOException {
-        return read("(?!C1 |C2 |Sweeper)");
-    }
-
-    private Map<Path, Long> read(String names) throws IOException {
         Map<Path, Long> nanos = new HashMap<>();
         for (Path thread : Proc.list(threads)) {
             try {

@@ -59,11 +59,8 @@ public record Day(String topic, int partitions, Ids ids, long firstTimeMs) imple
 
     /** Makes a blank batch the one that this partition has at this offset. */
     void fill(ByteBuffer batch, int partition, long offset) {
-        // Which partition gets which of the producers is a matter of chance.
-        int gap = Math.max(LEAST_ID_GAP, partitions);
-        int turn = new SplittableRandom(offset).nextInt(gap);
-        long number = offset * gap + (partition + turn) % gap;
-        long timeMs = firstTimeMs + msFor(number * partitions / gap);
+        long number = number(partition, offset);
+        long timeMs = timeMs(number);
         batch.putLong(FIRST_TIME_AT, timeMs).putLong(LAST_TIME_AT, timeMs);
         batch.putLong(PRODUCER_ID_AT, producerId(number));
         CRC32C checksum = new CRC32C();
@@ -71,8 +68,24 @@ public record Day(String topic, int partitions, Ids ids, long firstTimeMs) imple
         batch.putInt(CHECKSUM_AT, (int) checksum.getValue());
     }
 
+    /** Returns the number of the flood's producer that has this offset in this partition. */
+    long number(int partition, long offset) {
+        // Which partition gets which of the producers is a matter of chance.
+        int turn = new SplittableRandom(offset).nextInt(gap());
+        return offset * gap() + (partition + turn) % gap();
+    }
+
+    private int gap() {
+        return Math.max(LEAST_ID_GAP, partitions);
+    }
+
+    /** Returns the timestamp of the flood's producer with this number. */
+    long timeMs(long number) {
+        return firstTimeMs + msFor(number * partitions / gap());
+    }
+
     /** Returns the ID of the flood's producer with this number. */
-    private long producerId(long number) {
+    long producerId(long number) {
         return switch (ids) {
             case ASCENDING -> FIRST_ID + number;
             case OF_CLUSTER -> {

@@ -56,8 +56,6 @@ class HeapDay {
             guarded.stop();
             double startS = start(broker, flood);
             assertAllKept(broker, flood);
-            Took roll = guarded.medianRoll(TOPIC);
-            Probed.assertNothingLost(broker);
 
             String kept = format(
                     "A broker with %d MiB of heap kept %,d producers, and refused none."
@@ -66,8 +64,8 @@ class HeapDay {
             String text = format(
                     "The live heap was %.0f MiB, and the store took %,.0f MiB of disk. The broker recognised all of %,d"
                             + " retries after the flood, after `kill -9` and after a clean restart. Those starts took"
-                            + " %.0f and %.0f s. A roll with all entries then took %,.0f ms, and %,.0f ms of CPU time.",
-                    liveMb, storeMb, RETRIES, recoveryS, startS, roll.ms(), roll.cpuMs());
+                            + " %.0f and %.0f s.",
+                    liveMb, storeMb, RETRIES, recoveryS, startS);
             ClientRun.tell("%s", text);
             if (PRODUCERS == DAY) {
                 PART.write(DocsPart.wrap(kept + text));

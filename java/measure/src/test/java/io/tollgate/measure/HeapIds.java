@@ -12,26 +12,14 @@ import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.client.ClientRun;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 
 /** Measures how many transactional IDs fit into a heap, and what packing them costs. */
 class HeapIds {
-    private static final IntFunction<String> UUIDS =
-            n -> UUID.nameUUIDFromBytes(Integer.toString(n).getBytes(StandardCharsets.UTF_8))
-                    .toString();
-
     private static final int TURNS = 12;
     private static final int IDS_IN_TURN = 5_000;
-    private static final int LOADS = 3;
-    /**
-     * The threads that work for a load: Kafka's loader, the agent's, and the garbage collector's.
-     */
-    private static final String LOAD_THREADS = "transaction-log|tollgate|GC |G1 ";
 
     @Test
     void ids() throws Exception {
@@ -40,7 +28,7 @@ class HeapIds {
                         List.of("transactional IDs", "heap, MiB", "stock dies at", "guarded", "live heap, MiB"),
                         fill("Flink's names, each with a transaction", 256, 2_500_000, Checkpoints.FLINK_NAMES, true),
                         fill("Flink's names, without records", 128, 1_000_000, Checkpoints.FLINK_NAMES, false),
-                        fill("UUIDs, without records", 128, 500_000, UUIDS, false)));
+                        fill("UUIDs, without records", 128, 500_000, Checkpoints.UUIDS, false)));
     }
 
     private static List<String> fill(String row, int heapMb, int count, IntFunction<String> names, boolean writes)
@@ -80,7 +68,6 @@ class HeapIds {
     void cpu() throws Exception {
         BrokerBuilder settings = broker(512).property("producer.id.quota.heap.share", "0.02");
         double[] transactionUs = new double[2];
-        List<List<Double>> loadUs = List.of(new ArrayList<>(), new ArrayList<>());
         try (BrokerProcess stock = broker(512).start();
                 BrokerProcess guarded = settings.agent(BuildTree.agentJar()).start();
                 Checkpoints onStock = new Checkpoints(stock, Checkpoints.FLINK_NAMES, true);
@@ -96,23 +83,11 @@ class HeapIds {
             }
             Eventually.assertAbove(0.99 * onGuarded.ids(), () -> Guarded.total(guarded, "PackedTransactionalIds"));
             Probed.assertNothingLost(guarded);
-            for (int load = 0; load < LOADS; load++) {
-                loadUs.get(0).add(loadUs(stock, onStock));
-                loadUs.get(1).add(loadUs(guarded, onGuarded));
-            }
         }
-        List<Double> loads = loadUs.stream()
-                .map(times -> times.stream().sorted().toList().get(LOADS / 2))
-                .toList();
-        double transaction = transactionUs[1] / transactionUs[0];
-        double load = loads.get(1) / loads.get(0);
-        DocsPart.show(List.of(
-                List.of("CPU time for each ID, \u00b5s", "stock", "guarded", "ratio", "aim"),
-                row("a transaction", transactionUs[0], transactionUs[1], "1.1"),
-                row("a coordinator's load", loads.get(0), loads.get(1), "1.3")));
+        ClientRun.tell(
+                "  CPU time of a transaction: %.1f \u00b5s stock, %.1f guarded", transactionUs[0], transactionUs[1]);
         String text = format(
-                "A transaction takes %.2f times the stock broker's CPU time, and a coordinator's load %.2f times.",
-                transaction, load);
+                "A transaction takes %.2f times the stock broker's CPU time.", transactionUs[1] / transactionUs[0]);
         new DocsPart("docs/measurements.md", "test-heap-ids TEST=cpu").writeParagraph(text);
     }
 
@@ -121,17 +96,6 @@ class HeapIds {
         job.runUntil(job.ids() + IDS_IN_TURN);
         CpuTime.awaitIdle(broker);
         return time.nanos() / 1e3 / IDS_IN_TURN;
-    }
-
-    private static double loadUs(BrokerProcess broker, Checkpoints job) throws Exception {
-        broker.restart();
-        job.checkSample();
-        CpuTime.awaitIdle(broker);
-        return CpuTime.nanosSinceStart(broker, LOAD_THREADS) / 1e3 / job.ids();
-    }
-
-    private static List<String> row(String name, double stock, double guarded, String aim) {
-        return List.of(name, format("%.1f", stock), format("%.1f", guarded), format("%.2f", guarded / stock), aim);
     }
 
     private static BrokerBuilder broker(int heapMb) {

@@ -6,6 +6,7 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
 import java.lang.reflect.Field;
+import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -13,21 +14,32 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.DoubleAdder;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.stream.StreamSupport;
 import javax.management.JMException;
 import javax.management.ObjectName;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Time;
+import org.apache.kafka.storage.internals.log.Cleaner;
+import org.apache.kafka.storage.internals.log.LogToClean;
+import org.apache.kafka.storage.internals.log.OffsetMap;
+import org.apache.kafka.storage.internals.log.SkimpyOffsetMap;
 import org.apache.kafka.storage.internals.log.UnifiedLog;
+import org.apache.kafka.storage.internals.utils.Throttler;
 
 /** Runs in a broker with {@link ProbeAgent}. It knows nothing of Tollgate. One call at a time. */
 public final class LogProbe implements LogProbeMBean {
     static final String BEAN = "io.tollgate.measure:type=LogProbe";
     private static final int BATCHES_AT_ONCE = 100;
     private static final int PATIENCE_S = 120;
+    /** The size of each of the cleaner's two buffers, with Kafka's default settings. */
+    private static final int CLEANER_BUFFER_BYTES = 256 << 10;
+
     private static final byte[] VALUE = new byte[100];
     private static final List<GarbageCollectorMXBean> COLLECTORS = ManagementFactory.getGarbageCollectorMXBeans();
     private static final LogProbe PROBE = register();
@@ -44,6 +56,8 @@ public final class LogProbe implements LogProbeMBean {
      */
     private final Lock otherWriter = new ReentrantLock(true);
 
+    private final DoubleAdder tidyMs = new DoubleAdder();
+
     private long nextFloodId = 2_000_000_000;
 
     private static LogProbe register() {
@@ -59,6 +73,15 @@ public final class LogProbe implements LogProbeMBean {
     public static void loaded(Object log, Took took) {
         UnifiedLog loaded = (UnifiedLog) log;
         PROBE.logs.put(loaded.topicPartition(), new Loaded(loaded, took));
+    }
+
+    public static void tidied(Took took) {
+        PROBE.tidyMs.add(took.cpuMs());
+    }
+
+    @Override
+    public double tidyCpuMs() {
+        return tidyMs.sum();
     }
 
     private UnifiedLog log(String topic) {
@@ -168,6 +191,57 @@ public final class LogProbe implements LogProbeMBean {
         Took start = Took.now();
         log.roll();
         return Took.since(start);
+    }
+
+    @Override
+    public void rollAsItIs(String topic) throws IOException {
+        log(topic).roll();
+    }
+
+    @Override
+    public void writeAgain(Day day, int producers, int stride, int sequence) throws IOException {
+        UnifiedLog log = log(day.topic());
+        SimpleRecord record = new SimpleRecord(day.timeMs(day.number(0, producers)) + sequence, null, VALUE);
+        for (int offset = 0; offset < producers; offset += stride) {
+            long id = day.producerId(day.number(0, offset));
+            log.appendAsLeader(
+                    MemoryRecords.withIdempotentRecords(Compression.NONE, id, (short) 0, sequence, record), epoch(log));
+        }
+    }
+
+    @Override
+    public void truncateLast(String topic) {
+        log(topic).truncateTo(log(topic).logEndOffset() - 1);
+    }
+
+    @Override
+    public void compact(String topic) throws IOException, GeneralSecurityException {
+        Throttler none = new Throttler(Double.MAX_VALUE, Integer.MAX_VALUE, "probe", "bytes", Time.SYSTEM);
+        OffsetMap keys = new SkimpyOffsetMap(CLEANER_BUFFER_BYTES);
+        Cleaner cleaner =
+                new Cleaner(0, keys, CLEANER_BUFFER_BYTES, Integer.MAX_VALUE, 1, none, Time.SYSTEM, any -> {});
+        UnifiedLog log = log(topic);
+        long end = log.activeSegment().baseOffset();
+        cleaner.clean(new LogToClean(log, end - 1, end, false));
+    }
+
+    @Override
+    public long batches(String topic) {
+        return log(topic).logSegments().stream()
+                .flatMap(segment -> StreamSupport.stream(segment.log().batches().spliterator(), false))
+                .count();
+    }
+
+    @Override
+    public long digest(String topic) {
+        return log(topic).activeProducers().stream()
+                .mapToLong(entry -> new SplittableRandom(entry.hashCode()).nextLong())
+                .sum();
+    }
+
+    @Override
+    public void expireAt(String topic, long nowMs) {
+        log(topic).removeExpiredProducers(nowMs);
     }
 
     @Override

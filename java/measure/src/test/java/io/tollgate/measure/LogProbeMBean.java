@@ -1,6 +1,7 @@
 package io.tollgate.measure;
 
 import java.io.IOException;
+import java.security.GeneralSecurityException;
 
 /** Works on logs with Kafka's own methods, inside the broker. A topic stands for its first log. */
 public interface LogProbeMBean {
@@ -33,7 +34,32 @@ public interface LogProbeMBean {
      */
     int retry(Day day, long belowOffset, int retries, long seed) throws IOException;
 
+    /**
+     * Lets one in {@code stride} of the day's first producers append a batch with this sequence to
+     * the first partition, as a leader does.
+     */
+    void writeAgain(Day day, int producers, int stride, int sequence) throws IOException;
+
+    /** Appends a record without a producer, and rolls the log. */
     Took roll(String topic) throws IOException;
+
+    /** Rolls a log that has grown since its last roll. */
+    void rollAsItIs(String topic) throws IOException;
+
+    /** Removes the last record, so that Kafka loads a snapshot and replays the log from there. */
+    void truncateLast(String topic);
+
+    /** Runs Kafka's cleaner over all segments but the active one. It drops records without a key. */
+    void compact(String topic) throws IOException, GeneralSecurityException;
+
+    /** Returns the number of batches in the log. */
+    long batches(String topic);
+
+    /** Returns a checksum of all that Kafka tells of the log's entries, whatever their order. */
+    long digest(String topic);
+
+    /** Runs Kafka's check for expired producers, with this time on the clock. */
+    void expireAt(String topic, long nowMs);
 
     /** Runs Kafka's check for expired producers, with a clock that is so far ahead. */
     Took expire(String topic, long aheadMs);
@@ -46,6 +72,9 @@ public interface LogProbeMBean {
      * the most milliseconds for which a hundred appends in a row were blocked or parked.
      */
     long floodBeside(String topic, int producers, String otherTopic, Neighbour other) throws Exception;
+
+    /** Returns the CPU time so far of the sweeps and merges of the agent's store, if it has one. */
+    double tidyCpuMs();
 
     /** Processor time of the network threads and request handlers so far. */
     long requestThreadsCpuNanos();

@@ -8,10 +8,8 @@ import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.JMX;
 import javax.management.ObjectName;
@@ -23,7 +21,7 @@ import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.common.config.ConfigResource;
 
-/** A broker with a {@link LogProbe}. */
+/** A broker with a {@link LogProbe} and a {@link CoordinatorProbe}. */
 final class Probed implements AutoCloseable {
     static final int MILLION = 1_000_000;
     /** Enough for two million of Kafka's entries, and for a snapshot of one million. */
@@ -93,6 +91,14 @@ final class Probed implements AutoCloseable {
         return probe;
     }
 
+    CoordinatorProbeMBean coordinator() throws IOException, JMException {
+        probe();
+        return JMX.newMBeanProxy(
+                connector.getMBeanServerConnection(),
+                new ObjectName(CoordinatorProbe.BEAN),
+                CoordinatorProbeMBean.class);
+    }
+
     void stop() throws IOException, InterruptedException {
         disconnect();
         broker.stop();
@@ -101,14 +107,6 @@ final class Probed implements AutoCloseable {
     void kill() throws IOException {
         disconnect();
         broker.kill();
-    }
-
-    /** Rolls a log three times, and returns the roll with the median elapsed time. */
-    Took medianRoll(String topic) throws IOException, JMException {
-        return Stream.of(probe().roll(topic), probe().roll(topic), probe().roll(topic))
-                .sorted(Comparator.comparingDouble(Took::ms))
-                .toList()
-                .get(1);
     }
 
     private void disconnect() throws IOException {
