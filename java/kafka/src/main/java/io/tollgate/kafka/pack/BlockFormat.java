@@ -194,6 +194,17 @@ final class BlockFormat {
         return in.entry(producerId);
     }
 
+    /** Returns the last timestamp of each entry in the block that begins at {@code at}. */
+    static long[] lastTimesAt(byte[] bytes, int at) {
+        Reader in = new Reader(bytes, at);
+        long[] timesMs = new long[in.count()];
+        in.skipNumbers(timesMs.length);
+        for (int i = 0; i < timesMs.length; i++) {
+            timesMs[i] = in.skipEntry();
+        }
+        return timesMs;
+    }
+
     /** Returns the number of entries in the block that begins at {@code at}. */
     static int countAt(byte[] bytes, int at) {
         return new Reader(bytes, at).count();
@@ -312,8 +323,8 @@ final class BlockFormat {
             return count == MANY_BATCHES ? (int) within(unsigned(), 0, remaining() / 2, "number of batches") : count;
         }
 
-        /** Moves past an entry, and only updates the running offset and timestamp. */
-        void skipEntry() {
+        /** Moves past an entry without creating an object, and returns its last timestamp. */
+        long skipEntry() {
             int flags = next();
             int batchCount = batchCount(flags);
             skipIf(flags, HAS_EPOCH);
@@ -324,7 +335,7 @@ final class BlockFormat {
                 offset += signed();
                 timeMs += signed();
             }
-            skipIf(flags, HAS_OWN_TIME);
+            return timeMs + ((flags & HAS_OWN_TIME) != 0 ? signed() : 0);
         }
 
         private void skipIf(int flags, int flag) {

@@ -47,13 +47,18 @@ final class Bounds {
         firstId = count == 0 ? producerId : firstId;
         lastId = producerId;
         count++;
-        oldestTimeMs = Math.min(oldestTimeMs, Block.forExpiry(timeMs));
-        newestTimeMs = Math.max(newestTimeMs, Block.forExpiry(timeMs));
+        addTime(timeMs);
         if (isTransactional) {
             transactionalCount++;
         } else {
             highestNonTransactionalRank = Math.max(highestNonTransactionalRank, rank);
         }
+    }
+
+    /** Widens the bounds of the timestamps, so that they include an entry's last one. */
+    void addTime(long timeMs) {
+        oldestTimeMs = Math.min(oldestTimeMs, Block.forExpiry(timeMs));
+        newestTimeMs = Math.max(newestTimeMs, Block.forExpiry(timeMs));
     }
 
     void add(Chunk chunk) {

@@ -115,7 +115,7 @@ final class Extent extends Chunk {
         }
         PackedEntry stored = BlockFormat.entryAt(slice.bytes, slice.at, inSlice, producerId);
         PackedEntry entry = hasExtraBatches ? stored.asInSnapshot() : stored;
-        return isExpired(entry) ? null : new Found(slice.firstIndex + inSlice, entry);
+        return isExpired(entry.lastTimeMs()) ? null : new Found(slice.firstIndex + inSlice, entry);
     }
 
     @Override
@@ -175,32 +175,35 @@ final class Extent extends Chunk {
      */
     Extent sweep() {
         BitSet more = copyOfRemoved();
-        Bounds ofLive = Bounds.of(entries(more));
         Bounds bounds = Bounds.of(this);
-        bounds.oldestTimeMs = ofLive.oldestTimeMs;
-        bounds.newestTimeMs = ofLive.newestTimeMs;
+        bounds.oldestTimeMs = Long.MAX_VALUE;
+        bounds.newestTimeMs = Long.MIN_VALUE;
+        for (Slice slice : read()) {
+            int index = slice.firstIndex;
+            for (long timeMs : BlockFormat.lastTimesAt(slice.bytes, slice.at)) {
+                if (removed.get(index) || isExpired(timeMs)) {
+                    more.set(index);
+                } else {
+                    bounds.addTime(timeMs);
+                }
+                index++;
+            }
+        }
         return new Extent(this, bounds, more.isEmpty() ? NOTHING_REMOVED : more, NOTHING_EXPIRED);
     }
 
     @Override
     public List<PackedEntry> entries() {
-        return entries(new BitSet());
-    }
-
-    /** Returns the live entries, and adds the indexes of the others to {@code dead}. */
-    private List<PackedEntry> entries(BitSet dead) {
         List<PackedEntry> live = new ArrayList<>(count());
-        read().forEach(slice -> live.addAll(liveEntries(slice, dead)));
+        read().forEach(slice -> live.addAll(liveEntries(slice)));
         return live;
     }
 
-    private List<PackedEntry> liveEntries(Slice slice, BitSet dead) {
+    private List<PackedEntry> liveEntries(Slice slice) {
         List<PackedEntry> live = new ArrayList<>(slice.count);
         int index = slice.firstIndex;
         for (PackedEntry entry : decode(slice)) {
-            if (removed.get(index) || isExpired(entry)) {
-                dead.set(index);
-            } else {
+            if (!removed.get(index) && !isExpired(entry.lastTimeMs())) {
                 live.add(entry);
             }
             index++;
@@ -219,7 +222,7 @@ final class Extent extends Chunk {
                 blocks.add(new Block(boundsOf(slice, lastId), slice.copy()));
                 continue;
             }
-            List<PackedEntry> live = liveEntries(slice, new BitSet());
+            List<PackedEntry> live = liveEntries(slice);
             if (!live.isEmpty()) {
                 blocks.add(new Block(live));
             }
@@ -249,8 +252,8 @@ final class Extent extends Chunk {
         return bounds;
     }
 
-    private boolean isExpired(PackedEntry entry) {
-        return Block.forExpiry(entry.lastTimeMs()) <= expiredMs;
+    private boolean isExpired(long lastTimeMs) {
+        return Block.forExpiry(lastTimeMs) <= expiredMs;
     }
 
     private List<PackedEntry> decode(Slice slice) {

@@ -39,6 +39,9 @@ class BlockFormatTest {
             List<PackedEntry> entries = Entries.extremeOnes(random.nextInt(1, BlockFormat.MAX_ENTRIES + 1), random);
             Block block = new Block(entries);
             entries.forEach(entry -> assertEquals(entry, block.entryOf(entry.producerId())));
+            assertArrayEquals(
+                    entries.stream().mapToLong(PackedEntry::lastTimeMs).toArray(),
+                    BlockFormat.lastTimesAt(block.bytes(), 0));
         }
     }
 

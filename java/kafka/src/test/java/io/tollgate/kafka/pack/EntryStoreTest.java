@@ -25,6 +25,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -246,15 +247,33 @@ class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owne
     @Test
     void a_lookup_allocates_far_less_than_it_reads() throws IOException {
         moveAll(Entries.nonTransactionalOnes(0, 20_000));
-        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         map.containsKey(0L);
         int lookups = 10_000;
-        long before = threads.getCurrentThreadAllocatedBytes();
+        long before = allocatedBytes();
         for (long id = 0; id < lookups; id++) {
             assertTrue(map.containsKey(id));
         }
-        long bytes = (threads.getCurrentThreadAllocatedBytes() - before) / lookups;
+        long bytes = (allocatedBytes() - before) / lookups;
         assertTrue(bytes < Extent.TARGET_BYTES / 2, bytes + " bytes for each lookup");
+    }
+
+    @Test
+    void a_sweep_creates_no_object_for_an_entry() throws IOException {
+        int entries = 100_000;
+        moveAll(LongStream.range(0, entries)
+                .mapToObj(id -> Entries.committed(id, id % 100 == 0 ? 1 : NOW_MS))
+                .toList());
+        expire(NOW_MS);
+        assertTrue(store.sweepNext());
+        long before = allocatedBytes();
+        map.freeze();
+        long bytes = (allocatedBytes() - before) / entries;
+        assertEquals(entries - entries / 100, store.entries());
+        assertTrue(bytes < 32, bytes + " bytes for each entry");
+    }
+
+    private static long allocatedBytes() {
+        return ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getCurrentThreadAllocatedBytes();
     }
 
     @Test
