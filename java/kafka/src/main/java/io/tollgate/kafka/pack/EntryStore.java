@@ -50,6 +50,9 @@ public final class EntryStore {
     @GuardedBy("this")
     private Run.Location lookedUp;
 
+    @GuardedBy("this")
+    private final RecentMisses misses = new RecentMisses();
+
     // The totals of the runs, which any thread may read.
     @GuardedBy("this")
     private volatile long highestId = Long.MIN_VALUE;
@@ -126,15 +129,23 @@ public final class EntryStore {
 
     private synchronized Run.Location locate(long producerId) {
         if (!hasLookup || lookedUpId != producerId) {
-            Run.Location location = null;
-            for (int i = runs.size() - 1; i >= 0 && location == null; i--) {
-                location = runs.get(i).find(producerId);
-            }
+            Run.Location location = misses.contains(producerId) ? null : search(producerId);
             hasLookup = true;
             lookedUpId = producerId;
             lookedUp = location;
         }
         return lookedUp;
+    }
+
+    private Run.Location search(long producerId) {
+        for (int i = runs.size() - 1; i >= 0; i--) {
+            Run.Location location = runs.get(i).find(producerId);
+            if (location != null) {
+                return location;
+            }
+        }
+        misses.add(producerId);
+        return null;
     }
 
     /** Removes this producer's entry, if the store has one. If this throws, the entry stays. */
@@ -186,6 +197,7 @@ public final class EntryStore {
      * caller closes their files.
      */
     synchronized void replace(List<Run> replaced, Run run) {
+        misses.clear();
         int index = replaced.isEmpty() ? runs.size() : runs.indexOf(replaced.get(0));
         if (run.entries() > 0) {
             runs.add(index, run);

@@ -277,6 +277,29 @@ class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owne
     }
 
     @Test
+    void a_producer_without_an_entry_is_not_looked_up_on_disk_again() throws IOException {
+        moveAll(List.of(Entries.nonTransactional(0, 0), Entries.nonTransactional(1_000, 1)));
+        LongStream.range(1, 100).forEach(id -> assertNull(map.get(id)));
+        // Each read fails from here on.
+        store.close();
+        LongStream.range(1, 100).forEach(id -> assertNull(map.get(id)));
+        assertThrows(StoreException.class, () -> map.get(100L));
+    }
+
+    @Test
+    void a_miss_holds_only_for_its_own_store_and_until_that_gains_entries() throws IOException {
+        ProducerMap<PackedEntry> other = new ProducerMap<>(this, this);
+        other.addPacked(Entries.nonTransactionalOnes(0, 10));
+        other.moveToDisk(Long.MAX_VALUE, disk);
+        moveAll(List.of(Entries.nonTransactional(0, 0), Entries.nonTransactional(9, 9)));
+        assertFalse(map.containsKey(5L));
+        assertTrue(other.containsKey(5L));
+        other.clear();
+        moveAll(Entries.nonTransactionalOnes(5, 1));
+        assertTrue(map.containsKey(5L));
+    }
+
+    @Test
     void a_closed_store_fails_its_lookups() throws IOException {
         moveAll(Entries.nonTransactionalOnes(0, 1_000));
         store.close();
