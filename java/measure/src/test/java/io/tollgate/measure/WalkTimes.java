@@ -17,7 +17,7 @@ import java.util.Map;
  * sweeps and merges that the walk leaves to the store.
  */
 final class WalkTimes {
-    private static final int WARM_UPS = 4;
+    private static final int WARM_UPS = 3;
     private static final int TIMED = 5;
 
     /** One broker's part of a round. The rounds count from 0. */
