@@ -440,7 +440,7 @@ HEAP_COSTS := HeapBytes,HeapAppend,HeapMillion,HeapNeighbour,HeapCollector,HeapF
 test-heap-cost: engine-jni reports ## docs/measurements.md: what packing and the store cost, in a quarter of an hour; TEST=HeapStore measures one part
 	$(IT) '-Dit.test=$(or $(TEST),$(HEAP_COSTS))' $(if $(HEAP_MB),-Dtollgate.heap.mb=$(HEAP_MB)) $(if $(QUICK),-Dtollgate.quick=true)
 
-test-heap-walks: engine-jni reports ## docs/measurements.md: Kafka's walks over packed state, in six minutes; WALKS=compaction,expiry,replay,roll,describe,load,list selects some
+test-heap-walks: engine-jni reports ## docs/measurements.md: Kafka's walks over packed state, in seven minutes; WALKS=compaction,expiry,replay,roll,describe,load,list selects some
 	$(IT) -Dit.test=Walks -Dtollgate.walks=$(WALKS)
 
 test-heap-day: engine-jni reports ## docs/measurements.md: PagerDuty's whole day in 128 MiB of heap, in eight minutes; COUNT=10000000 only tries it
