@@ -141,10 +141,10 @@ impl Config {
         self.max_memory_bytes
     }
 
-    /// Returns `true` if the host has promised a monotonic clock.
+    /// Returns what the times of the calls are.
     #[must_use]
-    pub fn monotonic_clock(&self) -> bool {
-        self.clock_kind != ClockKind::Settable
+    pub fn clock_kind(&self) -> ClockKind {
+        self.clock_kind
     }
 
     /// The settings of a `KeyLimiter`'s engine. There the window is the shortest time for which a
@@ -206,7 +206,7 @@ impl Default for ConfigBuilder {
             max_throttle_ms: 30_000,
             max_principals: 10_000,
             max_memory_bytes: 64 << 20,
-            clock_kind: ClockKind::Settable,
+            clock_kind: ClockKind::Real,
             seed: Seed(0),
         };
         Self { config, seed: None }
@@ -294,26 +294,20 @@ impl ConfigBuilder {
         self
     }
 
-    /// Promises that all times come from a clock that is never set. Default: `false`.
+    /// Says what the times of the calls are. Default: [`ClockKind::Real`].
     ///
-    /// A late time then counts as the latest one, and a time ahead as time that has passed. That
-    /// also suits the times of events, which can be very late. Only a clock that stays over a year
-    /// behind counts as set back.
-    ///
-    /// At a [restore](crate::Engine::restore), such a clock may be behind the snapshot. If it shows
-    /// dates, in milliseconds since 1970, the engine waits until it has caught up. Any other clock
-    /// has begun again, so the engine goes on from the snapshot.
-    ///
-    /// Without this promise, the engine expects that the clock can be wrong:
-    ///
-    /// - A jump ahead of up to a year counts as a pause, so keys expire and quotas refill.
-    /// - If the clock is set back, or old events are replayed, expiry and refill stop for about
-    ///   fifteen minutes.
-    /// - A growing `time_jumps` in the totals shows that some call uses another clock or unit.
+    /// A growing `time_jumps` in the totals shows that some call uses another clock or unit.
     #[must_use]
-    pub fn monotonic_clock(mut self, is_monotonic: bool) -> Self {
-        self.config.clock_kind = if is_monotonic { ClockKind::Monotonic } else { ClockKind::Settable };
+    pub fn clock_kind(mut self, kind: ClockKind) -> Self {
+        self.config.clock_kind = kind;
         self
+    }
+
+    /// Promises that time only goes forward, which is the kind [`ClockKind::EventTime`]. Default:
+    /// `false`. Do not promise it for a clock that begins again at a restore.
+    #[must_use]
+    pub fn monotonic_clock(self, is_monotonic: bool) -> Self {
+        self.clock_kind(if is_monotonic { ClockKind::EventTime } else { ClockKind::Real })
     }
 
     /// Sets the seed of the hash. Default: random.

@@ -24,7 +24,7 @@
 /// [restarts]: crate#restarts
 /// [threads]: crate::limits_guide#many-threads
 /// [waits]: crate::limits_guide#when-a-call-can-wait
-/// [config]: crate::ConfigBuilder::monotonic_clock
+/// [config]: crate::ClockKind
 /// [the-filters-memory]: crate#other-pages "docs/library-measurements.md"
 /// [haproxy.cfg]: crate#other-pages "examples/haproxy/haproxy.cfg"
 ///
@@ -85,3 +85,4 @@ pub use limiter::{KeyLimiter, KeyLimiterBuilder, Reason, Refused, TenantUsage};
 pub use quota::{Limiter, Quota, SourceCount};
 pub use snapshot::{Restored, SnapshotError};
 pub use stats::{Stats, Swept, Totals};
+pub use time::ClockKind;

@@ -55,7 +55,7 @@ use crate::error::{ConfigError, within};
 use crate::memory::{Budget, NameMemory, Reservation};
 use crate::ring::Window;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed};
-use crate::time::{EngineTime, MAX_REAL_MS};
+use crate::time::{EngineTime, MAX_ANY_MS, MAX_REAL_MS};
 use crossbeam_utils::CachePadded;
 use keys::{SharedGrowth, table::Table};
 use limits::Limits;
@@ -97,10 +97,8 @@ pub(crate) use tenants::Usage;
 /// no I/O.
 ///
 /// Calls pass the time in milliseconds. The origin is up to you, but all calls must use the same
-/// clock. The engine's time never goes back: if a call is up to ten minutes behind the highest time
-/// so far, the engine uses that highest time. [`Totals::time_jumps`](crate::Totals::time_jumps)
-/// counts clock errors, such as a time more than a year ahead. A time above
-/// [`MAX_TIME_MS`](Self::MAX_TIME_MS) is an error.
+/// clock. [`ClockKind`](crate::ClockKind) says what becomes of times that are late or wrong. A time
+/// above [`MAX_TIME_MS`](Self::MAX_TIME_MS) is an error.
 ///
 /// A decision never returns an error, even when the engine is full:
 ///
@@ -117,7 +115,7 @@ pub(crate) use tenants::Usage;
 ///
 /// // Each user may bring one new producer ID per hour.
 /// let quota = Quota::per_hour(1.0, 1.0)?;
-/// let config = Config::builder().default_quota(Some(quota)).monotonic_clock(true);
+/// let config = Config::builder().default_quota(Some(quota));
 /// let engine = Engine::new(config.build()?);
 /// let alice = engine.intern("alice", 0);
 /// assert_eq!(engine.track(&alice, 7, 0), Decision::Admitted);
@@ -180,7 +178,7 @@ impl Engine {
         let budget = Budget::new(config.max_memory_bytes());
         let fixed_bytes = BYTES_PER_ENGINE + config.bytes_of_slots(config.max_principals());
         // A limiter's clock may have any origin.
-        let max_time_ms = if config.has_only_tables { u64::MAX } else { Self::MAX_TIME_MS };
+        let max_time_ms = if config.has_only_tables { MAX_ANY_MS } else { Self::MAX_TIME_MS };
         Self {
             _fixed: budget.reserve(fixed_bytes).expect("Config checks that the fixed part fits"),
             period_ms: config.layer_period_ms(),
@@ -190,7 +188,7 @@ impl Engine {
             names_budget: Budget::new(budget.limit / 2),
             shortage: Shortage::new(),
             sweeper: Sweeper::new(&config),
-            time: CachePadded::new(EngineTime::new(config.clock_kind, max_time_ms)),
+            time: CachePadded::new(EngineTime::new(config.clock_kind, max_time_ms, config.window_ms())),
             config,
             budget,
             overflow_interns: AtomicU64::new(0),

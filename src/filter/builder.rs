@@ -15,7 +15,7 @@ use crate::memory;
 use crate::ring::Window;
 use crate::settings::{checked_ms, invalid_input};
 use crate::sync::Arc;
-use crate::time::source::Clock;
+use crate::time::{ClockKind, source::Clock};
 use std::io;
 use std::path::Path;
 use std::time::Duration;
@@ -39,11 +39,19 @@ pub struct LayeredBloomFilterBuilder {
     false_positive_rate: f64,
     max_memory_bytes: Option<u64>,
     clock: Option<Clock>,
+    clock_kind: Option<ClockKind>,
 }
 
 impl LayeredBloomFilterBuilder {
     pub(super) fn new(expected_keys: u64, window: Duration, false_positive_rate: f64) -> Self {
-        Self { expected_keys, window, false_positive_rate, max_memory_bytes: None, clock: None }
+        Self {
+            expected_keys,
+            window,
+            false_positive_rate,
+            max_memory_bytes: None,
+            clock: None,
+            clock_kind: None,
+        }
     }
 
     /// Sets a memory limit in bytes, at which the filter forgets its oldest keys early. By default
@@ -58,14 +66,19 @@ impl LayeredBloomFilterBuilder {
         self
     }
 
-    /// Replaces the system's monotonic clock, with the time of events for example. If the clock
-    /// goes back by up to a year, the filter's time stands still until the clock has caught up.
-    ///
-    /// That also holds across a restore, if the clock shows the time since 1970. A clock with a
-    /// recent origin, such as the program's start, may begin again at a restore.
+    /// Replaces the system's monotonic clock. The function's times count as those of events, unless
+    /// [`clock_kind`](Self::clock_kind) says otherwise.
     #[must_use]
     pub fn clock(mut self, clock: impl Fn() -> Duration + Send + Sync + 'static) -> Self {
         self.clock = Some(Clock::Replaced(Arc::new(clock)));
+        self
+    }
+
+    /// Says what a replaced [`clock`](Self::clock) is. Default: [`ClockKind::EventTime`]. Choose
+    /// [`ClockKind::Real`] for a date, or for the time since your program's start.
+    #[must_use]
+    pub fn clock_kind(mut self, kind: ClockKind) -> Self {
+        self.clock_kind = Some(kind);
         self
     }
 
@@ -132,6 +145,7 @@ impl LayeredBloomFilterBuilder {
         let flood_bytes =
             self.max_memory_bytes.unwrap_or((FLOOD_MEMORY_FACTOR * needed_bytes).max(MIN_FLOOD_MEMORY_BYTES));
         growth.set_limits(max_bytes - MAX_BYTES_BESIDE_LAYERS, flood_bytes - MAX_BYTES_BESIDE_LAYERS);
-        Ok(Settings { window, growth, clock: self.clock.unwrap_or_else(Clock::system) })
+        let clock = self.clock.unwrap_or_else(Clock::system);
+        Ok(Settings { window, growth, clock_kind: clock.kind(self.clock_kind), clock })
     }
 }

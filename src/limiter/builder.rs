@@ -50,6 +50,7 @@ pub struct KeyLimiterBuilder {
     max_tenants: Option<u32>,
     max_memory_bytes: Option<u64>,
     pub(crate) clock: Option<Clock>,
+    clock_kind: Option<ClockKind>,
 }
 
 impl KeyLimiterBuilder {
@@ -96,14 +97,19 @@ impl KeyLimiterBuilder {
         self
     }
 
-    /// Replaces the system's monotonic clock, with the time of events for example. If the clock
-    /// goes back by up to a year, the limiter's time stands still until the clock has caught up.
-    ///
-    /// That also holds across a restore, if the clock shows the time since 1970. A clock with a
-    /// recent origin, such as the program's start, may begin again at a restore.
+    /// Replaces the system's monotonic clock. The function's times count as those of events, unless
+    /// [`clock_kind`](Self::clock_kind) says otherwise.
     #[must_use]
     pub fn clock(mut self, clock: impl Fn() -> Duration + Send + Sync + 'static) -> Self {
         self.clock = Some(Clock::Replaced(Arc::new(clock)));
+        self
+    }
+
+    /// Says what a replaced [`clock`](Self::clock) is. Default: [`ClockKind::EventTime`]. Choose
+    /// [`ClockKind::Real`] for a date, or for the time since your program's start.
+    #[must_use]
+    pub fn clock_kind(mut self, kind: ClockKind) -> Self {
+        self.clock_kind = Some(kind);
         self
     }
 
@@ -161,7 +167,8 @@ impl KeyLimiterBuilder {
             .max_principals(tenants)
             .max_memory_bytes(bytes)
             .build()?;
-        Ok(config.for_key_limiter(self.clock.as_ref().map_or(ClockKind::System, Clock::kind)))
+        let clock_kind = self.clock.as_ref().map_or(ClockKind::Real, |clock| clock.kind(self.clock_kind));
+        Ok(config.for_key_limiter(clock_kind))
     }
 
     /// Returns the maximum number of tenants and the memory limit in bytes, after checking their

@@ -1,18 +1,17 @@
-//! A strict token bucket in one atomic word. [`bucket`](super::bucket) has its arithmetic.
+//! A strict token bucket whose level is one atomic word. [`bucket`](super::bucket) has its arithmetic.
 //!
 //! The word is the bucket's *empty time*: the time at which it had, or would have had, no token. No
 //! other memory depends on the word, so all orderings are relaxed.
 //!
 //! The bucket never goes below zero tokens, so its empty time is never in the future. If the empty
-//! time is ahead of `now`, the caller's time is behind: either its thread was paused after it read
-//! the clock, or the clock was set back.
+//! time is ahead of `now`, the caller's thread was paused after it read the clock.
 
 use super::bucket::{Bucket, Refill, TICKS_PER_MS};
 use crate::sync::{AtomicU64, Ordering::Relaxed};
+use crate::time::{ClockKind, steady::SteadyTime};
 
 /// The maximum lag of a caller's time that is put down to a paused thread: a minute, in ticks of
-/// 2^-20 ms. If a caller's time is further behind the bucket's empty time, the clock may have been
-/// set back.
+/// 2^-20 ms.
 const MAX_LAG_TICKS: u64 = 60_000 * TICKS_PER_MS;
 
 /// The result of an attempt to take tokens from a bucket.
@@ -30,12 +29,13 @@ pub enum Charge {
 
 /// A strict token bucket: a charge takes one token, or is refused and told when to come back.
 ///
-/// The bucket is one atomic word, the virtual scheduling form of GCRA (ITU-T I.371). To take
+/// Its level is one atomic word, the virtual scheduling form of GCRA (ITU-T I.371). To take
 /// several tokens at once, or to go below zero, use [`TokenBucket`](crate::rate::TokenBucket).
 ///
 /// # Time
 /// Times are milliseconds from any origin. A caller whose time is behind finds fewer tokens,
 /// because by its clock the latest tokens have not arrived yet. Those tokens are not lost.
+/// [`ClockKind`] says what becomes of a time that is over a minute behind.
 ///
 /// A small, fast bucket may gain more tokens in one millisecond than its capacity. So that it still
 /// reaches its rate, a bucket that had no token a millisecond ago keeps all tokens that have
@@ -45,10 +45,6 @@ pub enum Charge {
 /// For example, take a capacity of 1. At a rate of 5,000 events a second, five events may then pass
 /// in the same millisecond. But if the clock moves in steps of 4 ms, only one event passes in each
 /// step: 250 a second, even at a rate of 50,000.
-///
-/// If a caller's time is behind by more than a minute, and by more than the bucket takes to fill,
-/// the bucket assumes that the clock was set back. It then starts empty at the new time. So the
-/// clocks of threads must not differ that much, or they would refill the bucket again and again.
 ///
 /// # Examples
 /// ```
@@ -67,16 +63,25 @@ pub struct Gcra {
     first: Bucket,
     /// The current empty time, in the bucket's ticks of 2^-20 ms.
     empty: AtomicU64,
+    time: SteadyTime,
 }
 
 impl Gcra {
     /// Creates a bucket that is full at the time `first_ms`.
     #[must_use]
     pub fn full(refill: Refill, first_ms: u64) -> Self {
-        let first = Bucket::holding(refill, f64::INFINITY, first_ms);
+        let time = SteadyTime::new();
+        let first = Bucket::holding(refill, f64::INFINITY, time.advance(first_ms));
         // Move the empty time back, so that the bucket is also full for a caller whose time is up
         // to a minute behind.
-        Self { first, empty: AtomicU64::new(first.empty - MAX_LAG_TICKS) }
+        Self { first, empty: AtomicU64::new(first.empty - MAX_LAG_TICKS), time }
+    }
+
+    /// Says what the times of the calls are. Default: [`ClockKind::Real`].
+    #[must_use]
+    pub fn clock_kind(mut self, kind: ClockKind) -> Self {
+        self.time.set_kind(kind);
+        self
     }
 
     fn bucket(&self) -> Bucket {
@@ -86,27 +91,15 @@ impl Gcra {
     /// Takes one token, or returns how long to wait for the next one. Lock-free.
     #[inline]
     pub fn charge(&self, now_ms: u64) -> Charge {
-        let (mut bucket, now) = (self.bucket(), self.first.ticks(now_ms));
+        let (mut bucket, now) = (self.bucket(), self.first.ticks(self.time.advance(now_ms)));
         loop {
             match bucket.charge(now) {
                 Ok(next) => match self.empty.compare_exchange_weak(bucket.empty, next, Relaxed, Relaxed) {
                     Ok(_) => return Charge::Taken,
                     Err(held) => bucket.empty = held,
                 },
-                Err(wait_ms) => {
-                    self.follow_clock(bucket, now);
-                    return Charge::Refused { wait_ms };
-                }
+                Err(wait_ms) => return Charge::Refused { wait_ms },
             }
-        }
-    }
-
-    /// Restarts the bucket as empty at `now`, if the clock was set back. Otherwise the bucket would
-    /// refuse all callers until the clock had reached its old time again.
-    fn follow_clock(&self, bucket: Bucket, now: u64) {
-        if bucket.empty.saturating_sub(now) > bucket.refill.full.max(MAX_LAG_TICKS) {
-            // If this fails, another thread has just changed the empty time.
-            let _ = self.empty.compare_exchange(bucket.empty, now, Relaxed, Relaxed);
         }
     }
 
@@ -114,7 +107,7 @@ impl Gcra {
     /// no token. Wait-free.
     #[must_use]
     pub fn tokens(&self, now_ms: u64) -> f64 {
-        self.first.refill.tokens(self.bucket().level(self.first.ticks(now_ms)))
+        self.first.refill.tokens(self.bucket().level(self.first.ticks(self.time.at(now_ms))))
     }
 }
 

@@ -8,7 +8,7 @@
 //! no event is ever added to a sample that has been replaced. Counts stop at 2^32 - 1.
 
 use crate::sync::{AtomicU64, Ordering::Relaxed};
-use crate::time::steady::SteadyTime;
+use crate::time::{ClockKind, steady::SteadyTime};
 
 /// The number of samples in a window.
 const SAMPLES: u64 = 4;
@@ -73,7 +73,14 @@ impl Sliding {
     /// Creates a rate without events.
     #[must_use]
     pub fn new() -> Self {
-        Self { samples: Samples::default(), time: SteadyTime::starting_at(0) }
+        Self { samples: Samples::default(), time: SteadyTime::new() }
+    }
+
+    /// Says what the times of the calls are. Default: [`ClockKind::Real`].
+    #[must_use]
+    pub fn clock_kind(mut self, kind: ClockKind) -> Self {
+        self.time.set_kind(kind);
+        self
     }
 
     /// Counts one event at `now_ms`. Lock-free.

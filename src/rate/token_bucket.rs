@@ -20,7 +20,7 @@
 use crate::error::{ConfigError, above_zero};
 use crate::quota::Charge;
 use crate::sync::{AtomicU64, Ordering::Relaxed};
-use crate::time::steady::SteadyTime;
+use crate::time::{ClockKind, steady::SteadyTime};
 
 /// The maximum number of tokens in one charge: 2^53, up to which a double holds all whole numbers
 /// exactly. A larger amount is cut to this.
@@ -35,8 +35,8 @@ const MAX_AMOUNT: f64 = (1_u64 << 53) as f64;
 ///
 /// Times are milliseconds from any origin. A time before the bucket's creation counts as the time
 /// of creation. A caller whose time is behind finds fewer tokens, because by its clock the latest
-/// tokens have not arrived yet. If the clock is set back, the bucket refills again within two
-/// minutes.
+/// tokens have not arrived yet. [`ClockKind`] says what becomes of a time that is over a minute
+/// behind.
 ///
 /// # Differences from Kafka
 /// Tokens and waits are those of Kafka's class `TokenBucket`, except in these cases.
@@ -88,14 +88,22 @@ impl TokenBucket {
         above_zero("rate", per_second, "tokens per second")?;
         above_zero("capacity", capacity, "tokens")?;
         let used = AtomicU64::new(0.0_f64.to_bits());
+        let time = SteadyTime::new();
         Ok(Self {
             per_second,
             per_ms: per_second / 999.0,
             capacity,
-            first_ms: now_ms,
-            time: SteadyTime::starting_at(now_ms),
+            first_ms: time.advance(now_ms),
+            time,
             used,
         })
+    }
+
+    /// Says what the times of the calls are. Default: [`ClockKind::Real`].
+    #[must_use]
+    pub fn clock_kind(mut self, kind: ClockKind) -> Self {
+        self.time.set_kind(kind);
+        self
     }
 
     /// Returns the number of tokens that have arrived since the bucket's creation, including those

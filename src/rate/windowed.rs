@@ -46,7 +46,7 @@ use crate::sync::{
     AtomicU64,
     Ordering::{AcqRel, Acquire, Relaxed, Release},
 };
-use crate::time::steady::SteadyTime;
+use crate::time::{ClockKind, steady::SteadyTime};
 
 const SLOT_BITS: u32 = 10;
 const TURN_BITS: u32 = 10;
@@ -188,10 +188,17 @@ impl WindowedRate {
             policy,
             samples: samples.into(),
             sample_ms,
-            time: SteadyTime::starting_at(0),
+            time: SteadyTime::new(),
             current: AtomicU64::new(NO_SAMPLE),
             slots: (0..=samples).map(slot).collect(),
         })
+    }
+
+    /// Says what the times of the calls are. Default: [`ClockKind::Real`].
+    #[must_use]
+    pub fn clock_kind(mut self, kind: ClockKind) -> Self {
+        self.time.set_kind(kind);
+        self
     }
 
     /// Counts `amount` events at the time `now_ms`. Lock-free.

@@ -1,8 +1,8 @@
 //! The clock that a filter or a limiter reads: the system's monotonic clock, or a function that the
 //! user has supplied in its place.
 
+use super::ClockKind;
 use super::cached::CachedClock;
-use super::clock::ClockKind;
 use super::uptime::{Uptime, whole_ms};
 use crate::sync::Arc;
 use std::fmt;
@@ -40,10 +40,11 @@ impl Clock {
         }
     }
 
-    pub(crate) fn kind(&self) -> ClockKind {
+    /// Returns the kind of this clock. A user's clock has the kind `named`, or else event time.
+    pub(crate) fn kind(&self, named: Option<ClockKind>) -> ClockKind {
         match self {
-            Self::System { .. } | Self::Cached { .. } => ClockKind::System,
-            Self::Replaced(_) => ClockKind::Monotonic,
+            Self::System { .. } | Self::Cached { .. } => ClockKind::Real,
+            Self::Replaced(_) => named.unwrap_or(ClockKind::EventTime),
         }
     }
 
