@@ -80,6 +80,10 @@ tested(smoke c99 ${smoke})
 tested(suite c++17 ${suite})
 tested(fork c23 c/fork.c)
 tested(no-memory gnu23 c/no_memory.c)
+tested(static-clock gnu23 c/static_clock.c)
+# The shared libgcc_s is among the usual libraries.
+set_target_properties(static-clock PROPERTIES
+  LINK_LIBRARIES "${root}/target/c/release/libtollgate.a;m;dl" LINK_OPTIONS "-static;-pthread")
 tested(threads c++23 cpp/threads.cpp)
 tested(allocations c++23 cpp/allocations.cpp)
 foreach(name dynamic_section exports_what_is_declared cpp_calls_each_function python_reads_a_decision

@@ -16,13 +16,13 @@ pub(super) fn whole_ms(time: std::time::Duration) -> u64 {
 
 #[cfg(any(target_os = "linux", target_vendor = "apple"))]
 mod with_sleep {
-    use rustix::time::{ClockId, clock_gettime};
+    use nix::time::{ClockId, clock_gettime};
     use std::time::Duration;
 
     #[cfg(target_os = "linux")]
-    const CLOCK: ClockId = ClockId::Boottime;
+    const CLOCK: ClockId = ClockId::CLOCK_BOOTTIME;
     #[cfg(target_vendor = "apple")]
-    const CLOCK: ClockId = ClockId::Monotonic;
+    const CLOCK: ClockId = ClockId::CLOCK_MONOTONIC;
 
     /// A reading of the time since the machine started.
     #[derive(Clone, Copy)]
@@ -31,8 +31,7 @@ mod with_sleep {
     impl Uptime {
         #[inline]
         pub(crate) fn now() -> Self {
-            let time = clock_gettime(CLOCK);
-            Self(Duration::new(time.tv_sec as u64, time.tv_nsec as u32))
+            Self(clock_gettime(CLOCK).expect("each supported system has this clock").into())
         }
 
         #[inline]
