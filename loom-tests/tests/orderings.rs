@@ -245,6 +245,24 @@ fn a_call_in_time_against_a_change_of_clock() {
     });
 }
 
+/// A clock that was set back returns after a long pause, in two calls at once. The second must not
+/// add the clock's step to the time of the first.
+#[test]
+fn two_calls_against_the_return_of_a_clock() {
+    const MINUTE: u64 = 60_000;
+    const TODAY: u64 = 1_000 * MINUTE;
+    explore(3, || {
+        let engine = Engine::new(config(1).window_ms(60 * MINUTE).build().unwrap());
+        let id = engine.place("alice", TODAY).unwrap();
+        let model = Arc::new(Model(engine, id));
+        (0..=5).for_each(|minute| _ = model.track(7, minute * MINUTE));
+        let call = |model: &Model| _ = model.0.intern("alice", 3 * TODAY);
+        race(&model, [call, call]);
+        // One for the step back, and one for the return.
+        assert_eq!(model.0.totals(3 * TODAY).time_jumps, 2);
+    });
+}
+
 enum Idle {
     Called(Decision),
     Touched(Touch),
