@@ -67,8 +67,8 @@ pub struct tollgate_totals {
     pub evicted_layers: u64,
     /// Bytes that the whole engine holds now, never more than max_memory_bytes.
     pub memory_bytes: u64,
-    /// Calls that were ignored as more than a year ahead, and corrections of the clock that the
-    /// engine has followed. If this grows, callers use different clocks or units.
+    /// Jumps of the clock: times over a window ahead, unusable times, and steps back that the
+    /// engine has followed. If this grows in a busy engine, callers use different clocks or units.
     pub time_jumps: u64,
 }
 

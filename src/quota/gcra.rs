@@ -143,9 +143,11 @@ mod tests {
         for spent in [0, 10] {
             let bucket = Gcra::full(Refill::new(36_000.0, 10.0), DAY);
             (0..spent).for_each(|_| assert_eq!(bucket.charge(DAY), Charge::Taken));
-            assert!(matches!(bucket.charge(0), Charge::Refused { .. }));
-            let taken = (0..600).filter(|n| bucket.charge(n * 100) == Charge::Taken).count();
-            assert!((598..=600).contains(&taken), "{taken} in a minute, of 600");
+            let taken_in = |minute: u64| {
+                let times = (0..600).map(|n| minute * 60_000 + n * 100);
+                times.filter(|&now_ms| bucket.charge(now_ms) == Charge::Taken).count()
+            };
+            assert_eq!([0, 1, 2].map(taken_in), [10 - spent, 600, 600]);
         }
     }
 

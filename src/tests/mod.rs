@@ -3,6 +3,7 @@
 #[path = "../../tests/shared/binomial.rs"]
 mod binomial;
 mod bloom_filter;
+mod clocks;
 mod errors;
 mod key;
 mod limiter;

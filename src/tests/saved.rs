@@ -2,17 +2,17 @@ use super::limiter::{builder, reason};
 use super::{LONGEST_MS, TestClock, WINDOW_MS};
 use crate::limiter::tenant::NameBuffer;
 use crate::time::source::Clock;
-use crate::{Key, KeyLimiter, Quota, Reason};
+use crate::{ClockKind, Key, KeyLimiter, Quota, Reason};
 use std::fs;
 use std::io::ErrorKind;
 
 #[test]
-fn the_time_until_a_restore_counts_unless_the_clock_went_back() {
+fn the_time_until_a_restore_counts_unless_a_real_clock_went_back() {
     const SAVED_MS: u64 = 10 * WINDOW_MS;
     let at = |now_ms| {
         let clock = TestClock::default();
         clock.pass(now_ms);
-        (builder(&clock).key_limit(1), clock)
+        (builder(&clock).clock_kind(ClockKind::Real).key_limit(1), clock)
     };
     let limiter = at(SAVED_MS).0.build().unwrap();
     limiter.check("acme", 1).unwrap();

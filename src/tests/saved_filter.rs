@@ -104,6 +104,8 @@ fn a_file_of_the_other_type_is_named_and_kept() {
 #[test]
 fn a_stored_file_keeps_its_keys_and_their_ages() {
     let clock = TestClock::default();
+    // The sample was saved at this time.
+    clock.pass(30 * 60_000);
     let filter = builder(1_000, &clock).restore(super::STORED_FILTER).unwrap();
     assert_eq!(filter.contains_many(0..400), [[true; 200], [false; 200]].concat());
     assert_eq!(filter.estimated_keys(), 205);

@@ -234,12 +234,12 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_passes_its_earlier_time_in_long_steps_loses_one_of_them() {
+    fn a_clock_that_passes_its_earlier_time_in_long_steps_loses_only_two_of_them() {
         let time = time(ClockKind::Real);
         let start = time.advance(TODAY + 24 * HOUR);
         let times: Vec<_> = (0..=72).map(|hour| time.advance(TODAY + hour * HOUR)).collect();
         // One hour went before the clock was followed, and one where it looked like a return.
-        assert_eq!(times[72] - start, 70 * HOUR + HOUR);
+        assert_eq!(times[72] - start, 70 * HOUR);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Rates and buckets under a clock that is wrong.
 
-use tollgate::rate::{Charge, Policy, TokenBucket, WindowedRate};
+use tollgate::ClockKind;
+use tollgate::rate::{Charge, Gcra, Policy, Refill, Sliding, TokenBucket, WindowedRate};
 
 const MINUTE: u64 = 60_000;
 const TODAY: u64 = 1_800_000_000_000;
@@ -17,10 +18,44 @@ fn calls(step_ms: u64) -> impl Iterator<Item = (u64, u64)> {
 fn a_bucket_refills_at_its_rate_two_minutes_after_the_clock_was_set_back() {
     for step_ms in STEPS_BACK {
         let bucket = TokenBucket::full(5.0, 5.0, TODAY - MINUTE).unwrap();
-        let taken = calls(step_ms).filter(|&(now, _)| bucket.charge_strict(1.0, now) == Charge::Taken);
-        let count = taken.filter(|&(_, since)| since >= 2 * MINUTE).count();
-        assert!((899..=901).contains(&count), "{count} in three minutes, after a step of {step_ms} ms");
+        let gcra = Gcra::full(Refill::per_hour(5.0 * 3600.0, 5.0).unwrap(), TODAY - MINUTE);
+        let charges: [&dyn Fn(u64) -> Charge; 2] =
+            [&|now| bucket.charge_strict(1.0, now), &|now| gcra.charge(now)];
+        for charge in charges {
+            let taken = calls(step_ms).filter(|&(now, _)| charge(now) == Charge::Taken);
+            let count = taken.filter(|&(_, since)| since >= 2 * MINUTE).count();
+            assert!((899..=901).contains(&count), "{count} in three minutes, after a step of {step_ms} ms");
+        }
     }
+}
+
+#[test]
+fn late_events_pass_no_time_however_long_they_go_on() {
+    let kind = ClockKind::EventTime;
+    let bucket = TokenBucket::full(5.0, 5.0, TODAY).unwrap().clock_kind(kind);
+    let gcra = Gcra::full(Refill::per_hour(5.0 * 3600.0, 5.0).unwrap(), TODAY).clock_kind(kind);
+    let rate = WindowedRate::new(Policy::Sliding, 10, 1000).unwrap().clock_kind(kind);
+    let sliding = Sliding::new().clock_kind(kind);
+    let late = (0..1_000).map(|second| TODAY - 60 * MINUTE + second * 1000);
+    let mut taken = [0; 2];
+    for now in [TODAY].into_iter().chain(late) {
+        taken[0] += u64::from(bucket.charge_strict(1.0, now) == Charge::Taken);
+        taken[1] += u64::from(gcra.charge(now) == Charge::Taken);
+        rate.record(1, now);
+        sliding.record(now, 10_000);
+    }
+    // A strict charge allows a debt of one.
+    assert_eq!(taken, [6, 5]);
+    assert_eq!(rate.per_second(TODAY), 100.1);
+    assert_eq!(sliding.per_hour(TODAY, 10_000), 100.1 * 3600.0);
+}
+
+/// Each tenth event is two minutes late, as from a slow partition.
+#[test]
+fn late_calls_among_others_refill_no_gcra() {
+    let gcra = Gcra::full(Refill::per_hour(3600.0, 10.0).unwrap(), TODAY);
+    let times = (0..36_000).map(|n| TODAY + n * 100 - if n % 10 == 9 { 2 * MINUTE } else { 0 });
+    assert_eq!(times.filter(|&now| gcra.charge(now) == Charge::Taken).count(), 10 + 3599);
 }
 
 #[test]

@@ -252,52 +252,27 @@ fn a_time_that_is_behind_is_the_latest_time() {
         assert_eq!(engine.track(alice, 2, HOUR + second * 1000), Decision::Known);
     }
     assert!(engine.contains(alice, 2, 11 * HOUR - 1));
+    assert_eq!(engine.totals(0).time_jumps, 0);
     // A window later all is forgotten.
     assert_eq!(engine.track(alice, 1, 12 * HOUR), Decision::Admitted);
-    assert_eq!(engine.totals(0).time_jumps, 0);
 }
 
-/// A host passes a date in the wrong year, or the highest time that it may.
-#[test]
-fn a_time_more_than_a_year_ahead_is_ignored_and_counted() {
-    let engine = engine(builder().default_quota(quota(100.0, 1.0)));
-    let now = 1_800_000_000_000;
-    let alice = &engine.intern("alice", now);
-    assert_eq!(admitted(&engine, alice, 0..200, now), 100);
-    for (jumps, wrong) in [(1, 2 * now), (2, Engine::MAX_TIME_MS)] {
-        assert_eq!(engine.track(alice, 0, wrong), Decision::Known);
-        assert_eq!(admitted(&engine, alice, 200..201, wrong), 0);
-        assert_eq!(engine.totals(now).time_jumps, 2 * jumps);
-    }
-    assert_eq!(admitted(&engine, alice, 400..600, now + HOUR / 2), 50);
-}
-
-/// A board without a battery starts in 1970, until its time server answers. In the second round, it
-/// restores a snapshot at such a time.
+/// A board without a battery starts in 1970, and restores a snapshot before its time server answers.
 #[test]
 fn a_clock_that_starts_in_1970_stops_neither_expiry_nor_refill() {
     let config = || builder().default_quota(quota(100.0, 1.0));
     let today = 1_800_000_000_000;
-    for restores in [false, true] {
-        let engine = if restores {
-            let before = engine(config());
-            assert_eq!(admitted(&before, &before.intern("alice", today), 0..200, today), 100);
-            Engine::restore(config().build().unwrap(), &before.snapshot(today), 5_000).unwrap().0
-        } else {
-            let engine = engine(config());
-            assert_eq!(admitted(&engine, &engine.intern("alice", 5_000), 0..200, 5_000), 100);
-            engine
-        };
-        let alice = &engine.intern("alice", 6_000);
-        (6..20).for_each(|second| assert_eq!(engine.track(alice, 0, second * 1000), Decision::Known));
-        (0..=60)
-            .for_each(|second| assert_eq!(engine.track(alice, 0, today + second * 1000), Decision::Known));
-        let now = today + 60_000;
-        let at_once = admitted(&engine, alice, 200..400, now);
-        assert!(at_once <= 3, "{at_once} in a minute");
-        assert_eq!(admitted(&engine, alice, 400..600, now + HOUR / 2), 50);
-        assert!(engine.contains(alice, 0, now + HOUR / 2) && !engine.contains(alice, 1, now + HOUR));
-    }
+    let before = engine(config());
+    assert_eq!(admitted(&before, &before.intern("alice", today), 0..200, today), 100);
+    let engine = Engine::restore(config().build().unwrap(), &before.snapshot(today), 5_000).unwrap().0;
+    let alice = &engine.intern("alice", 6_000);
+    (6..20).for_each(|second| assert_eq!(engine.track(alice, 0, second * 1000), Decision::Known));
+    (0..=60).for_each(|second| assert_eq!(engine.track(alice, 0, today + second * 1000), Decision::Known));
+    let now = today + 60_000;
+    let at_once = admitted(&engine, alice, 200..400, now);
+    assert!(at_once <= 3, "{at_once} in a minute");
+    assert_eq!(admitted(&engine, alice, 400..600, now + HOUR / 2), 50);
+    assert!(engine.contains(alice, 0, now + HOUR / 2) && !engine.contains(alice, 1, now + HOUR));
 }
 
 /// The first time that a host passes may be the highest that it may pass.
@@ -306,7 +281,7 @@ fn an_engine_that_begins_at_the_end_of_time_goes_on() {
     let engine = engine(builder().default_quota(quota(100.0, 1.0)));
     let alice = &engine.intern("alice", Engine::MAX_TIME_MS);
     assert_eq!(admitted(&engine, alice, 0..200, HOUR), 100);
-    (1..=60).for_each(|second| assert_eq!(engine.track(alice, 0, HOUR + second * 1000), Decision::Known));
+    (1..=300).for_each(|second| assert_eq!(engine.track(alice, 0, HOUR + second * 1000), Decision::Known));
     assert_eq!(admitted(&engine, alice, 200..400, HOUR + HOUR / 2), 50);
     assert!(!engine.contains(alice, 0, 3 * HOUR));
 }

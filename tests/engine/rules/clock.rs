@@ -2,7 +2,7 @@
 
 use super::{HOUR, admitted, builder, engine, quota, remember};
 use crate::random::Random;
-use tollgate::{Decision, Engine, Limiter, Principal};
+use tollgate::{ClockKind, Decision, Engine, Limiter, Principal};
 
 const MINUTE: u64 = 60_000;
 const TODAY: u64 = 1_800_000_000_000;
@@ -50,10 +50,12 @@ fn no_order_of_times_within_the_bound_admits_more_than_the_quota() {
 }
 
 #[test]
-fn with_a_monotonic_clock_no_lateness_is_a_correction() {
+fn no_lateness_of_events_is_a_correction() {
     for (order, lateness) in ORDERS {
-        let engine = engine(builder().monotonic_clock(true).default_quota(quota(100.0, 1.0)));
-        flood_with_late_times(&engine, lateness, HOUR / 2, order);
+        for config in [builder().clock_kind(ClockKind::EventTime), builder().monotonic_clock(true)] {
+            let engine = engine(config.default_quota(quota(100.0, 1.0)));
+            flood_with_late_times(&engine, lateness, HOUR / 2, order);
+        }
     }
 }
 
@@ -73,7 +75,7 @@ fn admitted_after(bobs_times: impl Iterator<Item = u64>) -> u64 {
 fn late_calls_that_are_no_long_rising_run_change_nothing() {
     let yesterday = TODAY - 24 * HOUR;
     assert_eq!(admitted_after([yesterday, yesterday + 1000].into_iter()), 0, "two calls");
-    assert_eq!(admitted_after((0..4).map(|n| yesterday + n * HOUR)), 0, "few calls");
+    assert_eq!(admitted_after([0, yesterday].into_iter()), 0, "two calls far apart");
     assert_eq!(admitted_after((0..240).map(|n| yesterday + n * 1000)), 0, "four minutes");
     assert_eq!(admitted_after((0..600).map(|n| yesterday - n * MINUTE)), 0, "falling");
     let interrupted = (0..600).map(|n| if n % 4 == 0 { TODAY } else { yesterday + n * MINUTE });
@@ -153,7 +155,7 @@ fn all_calls_take_a_leap_for_a_pause_at_once() {
     assert!(!engine.contains(&alice, 0, now));
     assert_eq!(engine.stats(&alice, now).live_pids, 0);
     assert_eq!(admitted(&engine, &alice, 5_000..6_000, now), 900);
-    assert_eq!(engine.totals(now).time_jumps, 0);
+    assert_eq!(engine.totals(now).time_jumps, 1);
 }
 
 #[test]
@@ -178,7 +180,7 @@ fn keys_from_before_and_just_after_a_pause_stay_for_their_window() {
 
 #[test]
 fn one_time_in_the_future_stops_neither_expiry_nor_refill() {
-    for ahead in [LATE_BOUND + 1, 61 * MINUTE, 300 * 24 * HOUR] {
+    for ahead in [LATE_BOUND + 1, 61 * MINUTE, 300 * 24 * HOUR, TODAY] {
         let engine = engine(builder().default_quota(quota(100.0, 1.0)));
         let alice = &engine.intern("alice", TODAY);
         assert_eq!(admitted(&engine, alice, 0..200, TODAY + ahead), 100);
@@ -196,18 +198,18 @@ fn a_monotonic_clock_may_leap_ahead_by_years() {
     let alice = &engine.intern("alice", HOUR);
     assert_eq!(admitted(&engine, alice, 0..200, HOUR), 100);
     assert_eq!(admitted(&engine, alice, 0..200, TODAY), 100);
-    assert_eq!(engine.totals(TODAY).time_jumps, 0);
+    assert_eq!(engine.totals(TODAY).time_jumps, 1);
     // But the largest number and nanoseconds are mistakes, which would stop time for good.
     for wrong in [u64::MAX, TODAY * 1_000_000] {
         assert_eq!(admitted(&engine, alice, 200..201, wrong), 0);
     }
-    assert_eq!(engine.totals(TODAY).time_jumps, 2);
+    assert_eq!(engine.totals(TODAY).time_jumps, 3);
     assert_eq!(admitted(&engine, alice, 200..400, TODAY + HOUR / 2), 50);
 }
 
 #[test]
-fn a_monotonic_clock_may_begin_again_at_a_restore() {
-    let config = || builder().monotonic_clock(true).default_quota(quota(100.0, 1.0));
+fn a_real_clock_may_begin_again_at_a_restore() {
+    let config = || builder().default_quota(quota(100.0, 1.0));
     let before = engine(config());
     assert_eq!(admitted(&before, &before.intern("alice", 50 * HOUR), 0..200, 50 * HOUR), 100);
     let (engine, _) = Engine::restore(config().build().unwrap(), &before.snapshot(50 * HOUR), 0).unwrap();
@@ -218,10 +220,32 @@ fn a_monotonic_clock_may_begin_again_at_a_restore() {
 }
 
 #[test]
-fn a_monotonic_clock_that_was_years_ahead_once_stops_no_refill_for_good() {
-    let engine = engine(builder().monotonic_clock(true).default_quota(quota(100.0, 1.0)));
-    let alice = &engine.intern("alice", TODAY);
-    assert_eq!(admitted(&engine, alice, 0..200, 2 * TODAY), 100);
-    (0..60).for_each(|second| _ = engine.track(alice, 0, TODAY + second * 1000));
-    assert_eq!(admitted(&engine, alice, 200..400, TODAY + 2 * HOUR), 100);
+fn event_time_goes_on_from_the_saved_time_whatever_its_origin() {
+    for saved in [10 * HOUR, TODAY] {
+        let config = || builder().clock_kind(ClockKind::EventTime).default_quota(quota(100.0, 1.0));
+        let before = engine(config());
+        assert_eq!(admitted(&before, &before.intern("alice", saved), 0..200, saved), 100);
+        let (engine, _) = Engine::restore(config().build().unwrap(), &before.snapshot(saved), 0).unwrap();
+        let alice = &engine.intern("alice", 0);
+        // The stream is replayed from its start.
+        for part in 0..100 {
+            assert_eq!(admitted(&engine, alice, 200..400, saved / 100 * part), 0);
+        }
+        assert!(engine.contains(alice, 0, saved + HOUR / 2));
+        assert_eq!(admitted(&engine, alice, 200..400, saved + HOUR / 2), 50);
+    }
+}
+
+#[test]
+fn each_leap_counts_once_and_a_shorter_pause_does_not() {
+    for kind in [ClockKind::Real, ClockKind::EventTime] {
+        let engine = engine(builder().clock_kind(kind));
+        let mut now = TODAY;
+        for (pause, jumps) in [(0, 0), (HOUR, 0), (HOUR + 1, 1), (TODAY, 2)] {
+            now += pause;
+            assert_eq!(admitted(&engine, &engine.intern(&pause.to_string(), now), 0..3, now), 3);
+            engine.sweep(now);
+            assert_eq!(engine.totals(now).time_jumps, jumps, "{kind:?}, {pause}");
+        }
+    }
 }

@@ -163,9 +163,14 @@ pub fn gcra_cases() -> Vec<Case> {
     [0, 2000].iter().for_each(|&at| (0..6).for_each(|_| idle.charge(at)));
     let mut set_back = Strict::new("clock_set_back", 100, 20, 0);
     (0..10).for_each(|_| set_back.charge(9 * HOUR));
-    // The clock is set back by eight hours. An empty bucket fills from there.
+    // The clock is set back by eight hours. Time stands still for a minute, which then counts.
+    for at in [HOUR, HOUR + 100, HOUR + 59_999] {
+        set_back.last_ms = at;
+        set_back.charge(at);
+    }
     set_back.last_ms = HOUR;
-    [HOUR, HOUR + 99, HOUR + 100, HOUR + 100].iter().for_each(|&at| set_back.charge(at));
+    (0..11).for_each(|_| set_back.charge(HOUR + 60_000));
+    [HOUR + 60_099, HOUR + 60_100].iter().for_each(|&at| set_back.charge(at));
     let mut cases = vec![idle.case, set_back.case];
     for (n, (interval, halves)) in (1..).zip([(1000, 2), (8, 21), (60_000, 10), (90_000, 1)]) {
         cases.push(random_gcra(&format!("random_{n}"), interval, halves, &mut seeded));

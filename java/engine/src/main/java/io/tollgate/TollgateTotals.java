@@ -11,8 +11,9 @@ package io.tollgate;
  * @param evictedLayers Layers that were forgotten early to stay within {@code maxMemoryBytes}.
  *     Their keys count as new again.
  * @param memoryBytes Bytes that the whole engine holds now, never more than {@code maxMemoryBytes}.
- * @param timeJumps Calls that were ignored as more than a year ahead, and corrections of the clock
- *     that the engine has followed. If this grows, callers use different clocks or units.
+ * @param timeJumps Jumps of the clock: times over a window ahead, unusable times, and steps back
+ *     that the engine has followed. If this grows in a busy engine, callers use different clocks or
+ *     units.
  */
 public record TollgateTotals(
         TollgateStats stats,
