@@ -5,9 +5,6 @@ import io.tollgate.Principal;
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
 import io.tollgate.TollgateStats;
-import java.lang.invoke.MethodHandle;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -20,9 +17,8 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * the engine behind it has no quota, and never throttles. It differs from the KIP's description in
  * three ways:
  * <ul>
- *   <li>{@code producerIdRate} sizes only a principal's first layer, up to 64 KiB. That layer
- *       appears once the principal has 64 IDs, and later ones follow the IDs that come. So a huge
- *       rate reserves no huge filter, and a rate that is too low loses no ID.
+ *   <li>{@code producerIdRate} sizes nothing. A principal's layers follow the IDs that come. So a
+ *       huge rate reserves no huge filter, and a rate that is too low loses no ID.
  *   <li>{@code falsePositiveRate} is the rate of all layers together. In the KIP it is that of one
  *       layer.
  *   <li>The memory is bounded, by the default in {@link TollgateConfig}. Principals beyond its
@@ -37,8 +33,6 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  * layers and idle principals.
  */
 public final class ProducerIdQuotaManagerCache implements AutoCloseable {
-    private static final MethodHandle TRACK_EXPECTING = findTrackExpecting();
-
     static {
         // If Kafka is on the class path, this module does not read it by default.
         ProducerIdQuotaManagerCache.class.getModule().addReads(kafkaModule());
@@ -102,8 +96,7 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
     /**
      * Tracks one use of an ID.
      *
-     * @param producerIdRate the principal's quota, in new IDs per window. It sizes the filter of a
-     *     new principal, and limits nothing. Below 1 it counts as 1
+     * @param producerIdRate the principal's quota in the KIP. It has no effect here
      * @return true if the ID was seen within the window; false if it is new. After an internal
      *     error in the native side it is true, so that nobody is refused
      */
@@ -114,7 +107,7 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
         Name name = new Name(principal);
         Principal kept = owners.get(name);
         Principal owner = kept != null ? kept : intern(name, now);
-        long decision = track(owner, producerIdRate, pid, now);
+        long decision = engine.track(owner, pid, now);
         if (Decision.isThrottled(decision)) {
             // The engine has no quota, so it has no room for this principal.
             owners.remove(name);
@@ -131,16 +124,6 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
         return Long.parseUnsignedLong(owner.name(), 16) + pid;
     }
 
-    private long track(Principal owner, long perWindow, long pid, long now) {
-        try {
-            return (long) TRACK_EXPECTING.invokeExact(engine, owner, pid, perWindow, now);
-        } catch (RuntimeException | Error unchecked) {
-            throw unchecked;
-        } catch (Throwable undeclared) {
-            throw new AssertionError(undeclared);
-        }
-    }
-
     // A class literal would already need the access that this module lacks.
     private static Module kafkaModule() {
         try {
@@ -148,17 +131,6 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
                     .getModule();
         } catch (ClassNotFoundException missing) {
             throw new LinkageError("io.tollgate.kip936 needs kafka-clients", missing);
-        }
-    }
-
-    // The method is not API, and Java cannot show it to just one other package.
-    private static MethodHandle findTrackExpecting() {
-        MethodType type = MethodType.methodType(long.class, Principal.class, long.class, long.class, long.class);
-        try {
-            return MethodHandles.privateLookupIn(Tollgate.class, MethodHandles.lookup())
-                    .findVirtual(Tollgate.class, "trackExpecting", type);
-        } catch (ReflectiveOperationException missing) {
-            throw new LinkageError("Tollgate's classes must all come from one unchanged jar", missing);
         }
     }
 
