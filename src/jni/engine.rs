@@ -1,7 +1,7 @@
 //! The native methods of `io.tollgate.NativeEngine` for the engine, its principals and single keys.
 
 use super::boundary::{
-    FAULT, Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, to_amount, to_jlong, to_time_ms,
+    FAULT, Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, to_jlong, to_time_ms,
     try_borrow_handle,
 };
 use super::closable::{Closable, engine_into_handle, if_open, open};
@@ -73,28 +73,6 @@ extern "system" fn Java_io_tollgate_NativeEngine_track(
         packed(handle, |engine| {
             ask(&env, &principal, id, |principal| engine.track(principal, pid as u64, to_time_ms(now_ms)))
                 .pack()
-        })
-    }
-}
-
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_trackExpecting(
-    env: EnvUnowned<'_>,
-    _: Unused,
-    handle: jlong,
-    principal: JObject<'_>,
-    id: jlong,
-    pid: jlong,
-    per_window: jlong,
-    now_ms: jlong,
-) -> jlong {
-    // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe {
-        packed(handle, |engine| {
-            ask(&env, &principal, id, |principal| {
-                engine.track_expecting(principal, pid as u64, to_amount(per_window), to_time_ms(now_ms))
-            })
-            .pack()
         })
     }
 }

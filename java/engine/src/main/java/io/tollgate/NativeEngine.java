@@ -78,8 +78,6 @@ final class NativeEngine {
 
     static native long track(long handle, Principal principal, long id, long pid, long nowMs);
 
-    static native long trackExpecting(long handle, Principal principal, long id, long pid, long perWindow, long nowMs);
-
     static native long trackFrom(long handle, Principal principal, long id, long source, long pid, long nowMs);
 
     static native long touch(long handle, Principal principal, long id, long pid, long nowMs);

@@ -166,20 +166,6 @@ public final class Tollgate extends NativeObject {
     }
 
     /**
-     * Like {@link #track}, but sizes the principal's first layer for so many IDs per window.
-     * ProducerIdQuotaManagerCache finds this method by its name.
-     */
-    long trackExpecting(Principal principal, long pid, long perWindow, long nowMs) {
-        long handle = openHandle(nowMs);
-        try {
-            return unlessClosed(
-                    NativeEngine.trackExpecting(handle, principal, principal.handle(), pid, perWindow, nowMs));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
-    }
-
-    /**
      * Does the same as {@link #track} for an ID that comes from a given source. A source is any
      * number that tells a principal's clients apart, such as a hash of their address.
      *
