@@ -314,12 +314,23 @@ fn swaps_of(calls: impl FnOnce()) -> u64 {
 #[test]
 #[cfg(target_os = "linux")]
 fn a_recent_key_takes_no_swap_while_a_layer_goes_back_to_the_system() {
+    use crate::ring::Layer;
+    use crate::ring::shape::{BLOCK_BYTES, Shape};
+
     let engine = Engine::new(Config::builder().seed(7).max_memory_bytes(1 << 36).build().unwrap());
     let [alice, bob] = ["alice", "bob"].map(|name| engine.intern(name, 0));
     let keys: Vec<_> = (0..20_000).collect();
     keys.iter().for_each(|&key| _ = engine.track(&alice, key, 0));
     assert!(engine.stats(&alice, 0).layers > 1);
-    (0..100).for_each(|key| _ = engine.track_expecting(&bob, key, 10_000_000, 0));
+    let shape = Shape { capacity: 1, blocks: (6 << 20) / BLOCK_BYTES, growth: 0 };
+    let memory = engine.budget.reserve(Layer::bytes_for(shape)).unwrap();
+    let layer = Layer::reserved(0, shape, memory);
+    assert_eq!(engine.track(&bob, 0, 0), Decision::Admitted);
+    engine.change(bob.id(), |next, window| {
+        next.keys.add_layer(&layer, window);
+        Some(())
+    });
+    drop(layer);
     engine.reset(b"bob", 0);
 
     assert_eq!(swaps_of(|| keys.iter().for_each(|&key| _ = engine.track(&alice, key, 0))), 0);

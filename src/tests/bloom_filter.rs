@@ -1,5 +1,5 @@
 use super::{LONGEST_MS, TestClock, WINDOW, WINDOW_MS, in_threads, random::Random};
-use crate::{Config, Engine, LayeredBloomFilter, LayeredBloomFilterBuilder};
+use crate::{LayeredBloomFilter, LayeredBloomFilterBuilder};
 use std::collections::{HashMap, HashSet};
 use std::time::Duration;
 
@@ -124,18 +124,4 @@ fn errors_name_the_argument() {
     assert_eq!(error(1, Duration::from_millis(5), 0.01), "window = 5ms: must be 1 second to 30 days");
     assert!(error(1, Duration::MAX, 0.01).starts_with("window = "));
     assert_eq!(error(1, WINDOW, f64::NAN), "false_positive_rate = NaN: must be 0.000001 to 0.5");
-}
-
-#[test]
-fn an_announced_rate_sizes_the_first_layer_but_reserves_no_huge_one() {
-    let after = |keys, rate| {
-        let engine = Engine::new(Config::builder().seed(1).build().unwrap());
-        let alice = &engine.intern("alice", 0);
-        (0..keys).for_each(|key| _ = engine.track_expecting(alice, key, rate, 0));
-        engine.stats(alice, 0)
-    };
-    assert_eq!(after(10_000, 40_000).layers, 1);
-    assert!(after(10_000, 0).layers > 1);
-    assert_eq!(after(63, u64::MAX).layers, 0);
-    assert!(after(100, u64::MAX).bytes < 70_000);
 }

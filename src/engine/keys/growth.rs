@@ -17,9 +17,6 @@ use crate::ring::shape::{BLOCK_BYTES, Shape, Sizing};
 
 /// A principal's starting capacity is at most the largest layer's capacity divided by this number.
 const START_DIVISOR: u64 = 8;
-/// A layer that is sized from a caller's estimate of future keys takes at most the memory limit
-/// divided by this number. That is 64 KiB by default.
-const EXPECTED_LAYER_DIVISOR: u64 = 1024;
 
 /// The rules that size the layers of all principals of one engine.
 pub(crate) struct SharedGrowth {
@@ -61,15 +58,6 @@ impl SharedGrowth {
         // A quota bounds a flood of keys, so such a principal needs no extra bytes for one.
         let flood_bytes = if per_hour.is_some() { 0 } else { flood_bytes(self.limit, used) };
         Some((period.start_ms, sizing.shape_after(&period.shapes, period.next_capacity(sizing, flood_bytes))))
-    }
-
-    /// Returns the shape of a principal's very first layer, from the caller's estimate of
-    /// `keys_per_window` keys in each window.
-    pub(crate) fn expected_layer(&self, keys: &Keys, keys_per_window: u64, window: Window) -> Shape {
-        // The cap is low, because the estimate may be far too high for many principals at once.
-        let max_keys = self.sizing.capacity_of(self.limit / EXPECTED_LAYER_DIVISOR, 0).max(1);
-        let min_keys = keys_per_window.div_ceil(self.periods.into()).clamp(1, max_keys);
-        self.first_layer(&self.sizing, keys, min_keys, 0, window)
     }
 
     /// Returns the shape of a period's first layer. The capacity starts at `min_keys`, and doubles

@@ -13,7 +13,6 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms).
 
-mod expected;
 mod pages;
 mod shortage;
 mod sweep;
@@ -113,7 +112,7 @@ impl Engine {
 
     /// Adds `layer` to a principal as its newest layer. Does nothing if another thread has added a
     /// layer first.
-    pub(crate) fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> AddLayerResult {
+    fn publish_layer(&self, id: PrincipalId, layer: &Layer, window: Window) -> AddLayerResult {
         let added = self.change(id, |next, _| {
             if !next.keys.ring.is_next(layer, window) {
                 return None;
