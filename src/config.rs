@@ -235,8 +235,8 @@ impl ConfigBuilder {
     /// the keys that it admits.
     ///
     /// A refused key costs its sender nothing, so a flood can try millions of them. Under a quota,
-    /// the filters therefore get spare bits that keep the real rate far below P, unless the quota
-    /// is very large.
+    /// the filters therefore get spare bits that keep the real rate far below P, unless a
+    /// principal has very many keys.
     #[must_use]
     pub fn false_positive_rate(mut self, rate: f64) -> Self {
         self.config.false_positive_rate = rate;

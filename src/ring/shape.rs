@@ -197,6 +197,16 @@ impl Sizing {
         Shape { blocks: 2 * shape.blocks, ..shape }
     }
 
+    /// Returns `shape` with twice the blocks for the same capacity. This is meant for a period's
+    /// first layer while its principal uses at most half of its quota.
+    ///
+    /// If a flood begins, such layers are full before the quota refuses a key, and their bits
+    /// cannot be spread out afterwards. The extra blocks make their false positives over ten times
+    /// rarer, so that together they pass fewer keys than one layer for the whole quota would.
+    pub(crate) fn ready_for_flood(&self, shape: Shape) -> Shape {
+        Shape { blocks: (2 * shape.blocks).min(self.max_blocks), ..shape }
+    }
+
     /// Returns the shape of a period's next layer, for `capacity` keys. `full` has the shapes of
     /// the period's layers so far, the newest first.
     pub(crate) fn shape_after(&self, full: &[Shape], capacity: u64) -> Shape {

@@ -4,19 +4,21 @@
 //! size and its capacity, which is the number of keys that it is sized for. The *largest layer*
 //! takes an eighth of the memory limit.
 //!
-//! The engine is not told how many keys will come. So a principal starts with the capacity that its
-//! quota allows in one period, and later periods double that capacity as often as needed. This file
-//! reserves no memory: src/engine/maintenance/mod.rs does.
+//! The engine is not told how many keys will come, so each layer is sized from the keys that have
+//! come. A quota reserves nothing. It only chooses the sizes through which the layers grow, so that
+//! a principal that uses all of its quota has layers that fit it exactly. This file reserves no
+//! memory: src/engine/maintenance/mod.rs does.
 //!
 //! Terms are defined in [`engine`](crate::engine#terms) and [`keys`](crate::engine::keys#terms).
 
 use super::{EXACT_SET_CAPACITY, Keys};
 use crate::ring::Window;
 use crate::ring::growth::{Demand, FullPeriod, LARGEST_LAYER_DIVISOR, first_shape, flood_bytes, with_margin};
-use crate::ring::shape::{BLOCK_BYTES, Shape, Sizing};
+use crate::ring::shape::{Shape, Sizing};
 
-/// A principal's starting capacity is at most the largest layer's capacity divided by this number.
-const START_DIVISOR: u64 = 8;
+/// The capacity that is fitted to a quota is at most the largest layer's capacity divided by this
+/// number.
+const QUOTA_DIVISOR: u64 = 8;
 
 /// The rules that size the layers of all principals of one engine.
 pub(crate) struct SharedGrowth {
@@ -50,30 +52,40 @@ impl SharedGrowth {
             return None;
         }
         let sizing = if per_hour.is_some() { &self.sizing.under_quota() } else { &self.sizing };
+        let quota_keys = per_hour.map(|per_hour| self.quota_capacity(per_hour, window.window_ms));
         let Some(period) = FullPeriod::of(&keys.ring, window) else {
             // The current period has no layer yet, so a new period starts now.
-            let min_keys = per_hour.map_or(1, |per_hour| self.start_capacity(per_hour, window.window_ms));
-            return Some((window.now_ms, self.first_layer(sizing, keys, min_keys, used, window)));
+            return Some((window.now_ms, self.first_layer(sizing, keys, quota_keys, used, window)));
         };
-        // A quota bounds a flood of keys, so such a principal needs no extra bytes for one.
-        let flood_bytes = if per_hour.is_some() { 0 } else { flood_bytes(self.limit, used) };
-        Some((period.start_ms, sizing.shape_after(&period.shapes, period.next_capacity(sizing, flood_bytes))))
+        let mut capacity = period.next_capacity(sizing, flood_bytes(self.limit, used));
+        if let Some(quota_keys) = quota_keys {
+            // The quota will soon slow a flood down, so beyond its capacity the layers only double.
+            capacity = capacity.min(quota_keys.max(period.shapes[0].capacity.saturating_mul(2)));
+        }
+        Some((period.start_ms, sizing.shape_after(&period.shapes, capacity)))
     }
 
-    /// Returns the shape of a period's first layer. The capacity starts at `min_keys`, and doubles
-    /// until it fits the traffic of the earlier periods. `used` is the bytes of the memory limit
-    /// that the whole engine uses.
-    fn first_layer(&self, sizing: &Sizing, keys: &Keys, min_keys: u64, used: u64, window: Window) -> Shape {
+    /// Returns the shape of a period's first layer, which fits the traffic of the earlier periods.
+    /// `quota_keys` is the [`quota_capacity`](Self::quota_capacity) of a principal with a quota,
+    /// and `used` is the bytes of memory that the whole engine uses.
+    fn first_layer(
+        &self,
+        sizing: &Sizing,
+        keys: &Keys,
+        quota_keys: Option<u64>,
+        used: u64,
+        window: Window,
+    ) -> Shape {
         let period_bytes = self.limit / (u64::from(self.periods) + 1);
         let shape_for = |needed: u64| {
+            let capacity = fitted_capacity(quota_keys.unwrap_or(1), needed);
             // A layer that would reach the size of the largest layer is instead sized for just the
             // needed keys and a margin. It may then take up to `period_bytes`.
-            first_shape(
-                sizing,
-                doubled_capacity(min_keys, needed),
-                with_margin(needed).max(min_keys),
-                period_bytes,
-            )
+            let shape = first_shape(sizing, capacity, with_margin(needed), period_bytes);
+            if quota_keys.is_some_and(|quota_keys| capacity < quota_keys) {
+                return sizing.ready_for_flood(shape);
+            }
+            shape
         };
         // Planning for the smaller of the last two periods ignores a burst, whose size would fill
         // the memory with empty bits. But a period that starts too small needs many layers to grow.
@@ -89,29 +101,31 @@ impl SharedGrowth {
             .set()
             .is_none_or(|set| set.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms)));
         let needed = planned.max(if uses_set { 2 * EXACT_SET_CAPACITY as u64 } else { 0 });
-        let is_guess = min_keys < needed && keys.ring.live(window).is_empty();
+        let is_guess = needed > 1 && keys.ring.live(window).is_empty();
         if is_guess {
             return sizing.with_share_unused(shape_for(needed));
         }
         shape_for(needed)
     }
 
-    /// Returns the starting capacity for a quota of `per_hour`: the keys that it allows in one
-    /// period, up to a maximum.
-    fn start_capacity(&self, per_hour: f64, window_ms: u64) -> u64 {
+    /// Returns the keys that a quota of `per_hour` allows in one period, up to a maximum.
+    fn quota_capacity(&self, per_hour: f64, window_ms: u64) -> u64 {
         let hours = window_ms as f64 / 3_600_000.0;
-        // A quota may be far above the real use, such as a billion to mean "no limit". A layer of
-        // that size would evict the keys of other principals. A principal that does use its quota
-        // gets larger layers later.
-        let max_keys = self.sizing.capacity_of(self.sizing.max_blocks * BLOCK_BYTES, 0) / START_DIVISOR;
+        // Smaller layers get extra blocks. The maximum keeps those from large layers, also under a
+        // quota of a billion that is meant as "no limit".
+        let max_keys = self.sizing.capacity_of(self.limit / LARGEST_LAYER_DIVISOR, 0) / QUOTA_DIVISOR;
         ((per_hour * hours / f64::from(self.periods)).ceil() as u64).clamp(1, max_keys.max(1))
     }
 }
 
-/// Returns `start`, doubled until it is at least `needed`.
-fn doubled_capacity(start: u64, needed: u64) -> u64 {
-    // Doubling bounds the live layers by `L + log2(peak / start) + 1`: about one for each of the
-    // window's `L` periods, and one for each doubling up to `peak`, the most keys in one period.
+/// Returns the smallest capacity for `needed` keys that `start` reaches by doubling or by halving.
+fn fitted_capacity(start: u64, needed: u64) -> u64 {
+    // Doubling bounds the live layers by `L + log2(peak) + 1`: about one for each of the window's
+    // `L` periods, and one for each doubling up to `peak`, the most keys in one period.
+    let needed = needed.max(1);
+    if needed <= start {
+        return start >> (start / needed).ilog2();
+    }
     start.saturating_mul(needed.div_ceil(start).checked_next_power_of_two().unwrap_or(u64::MAX))
 }
 
@@ -120,9 +134,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn start_capacity_multiplies_by_the_window() {
+    fn the_capacity_for_a_quota_multiplies_by_the_window() {
         let start =
-            |per_hour, window_ms| SharedGrowth::new(0.001, 4, 1 << 40).start_capacity(per_hour, window_ms);
+            |per_hour, window_ms| SharedGrowth::new(0.001, 4, 1 << 40).quota_capacity(per_hour, window_ms);
         assert_eq!(start(1000.0, 3_600_000), 250);
         assert_eq!(start(100.0, 3_600_000), 25);
         assert_eq!(start(1000.0, 7_200_000), 500);
@@ -131,21 +145,22 @@ mod tests {
     }
 
     #[test]
-    fn no_quota_starts_with_more_than_an_eighth_of_the_largest_layer() {
+    fn no_quota_counts_for_more_than_an_eighth_of_the_largest_layer() {
         let growth = SharedGrowth::new(0.001, 4, 64 << 20);
         for per_hour in [1e9, 1e300, f64::MAX] {
-            let start = growth.start_capacity(per_hour, 3_600_000);
+            let start = growth.quota_capacity(per_hour, 3_600_000);
             assert!(growth.sizing.shape(start, 0).bytes() <= 1 << 20);
             assert!(start > 390_000, "{start}");
         }
     }
 
     #[test]
-    fn capacity_doubles_until_it_fits() {
-        assert_eq!(doubled_capacity(25, 25), 25);
-        assert_eq!(doubled_capacity(25, 26), 50);
-        assert_eq!(doubled_capacity(25, 10_000), 12_800);
-        assert_eq!(doubled_capacity(u64::MAX, 5), u64::MAX);
-        assert_eq!(doubled_capacity(3, u64::MAX), u64::MAX);
+    fn capacity_doubles_or_halves_until_it_fits() {
+        assert_eq!([0, 1, 124, 125, 126].map(|needed| fitted_capacity(250, needed)), [1, 1, 125, 125, 250]);
+        assert_eq!(fitted_capacity(25, 25), 25);
+        assert_eq!(fitted_capacity(25, 26), 50);
+        assert_eq!(fitted_capacity(25, 10_000), 12_800);
+        assert_eq!(fitted_capacity(u64::MAX, 5), 7);
+        assert_eq!(fitted_capacity(3, u64::MAX), u64::MAX);
     }
 }

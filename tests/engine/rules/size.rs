@@ -52,6 +52,46 @@ fn a_burst_grows_the_layers_and_two_windows_later_the_memory_is_small_again() {
     assert_eq!(after.live_pids, 100);
 }
 
+/// Each key comes back after 40 minutes. Layers for the quota would take over 100 MiB.
+#[test]
+fn a_quota_that_nobody_reaches_takes_no_memory() {
+    const STEP: u64 = PERIOD / 3;
+    for (tenants, per_hour) in [(1_000, 1e4), (30, 1e6), (30, 1e12)] {
+        let engine = engine(builder().max_memory_bytes(64 << 20).default_quota(quota(per_hour, 1.0)));
+        let all: Vec<_> = (0..tenants).map(|n| engine.intern(&format!("tenant-{n}"), 0)).collect();
+        for step in 0..32 {
+            for tenant in &all {
+                for key in (step % 8..200).step_by(8) {
+                    let decision = engine.track(tenant, key, step * STEP);
+                    assert!(step < 8 || decision == Decision::Known, "quota {per_hour}, step {step}");
+                }
+            }
+        }
+        let bytes = engine.totals(32 * STEP).stats.bytes / tenants;
+        assert!(bytes < 20_000, "{bytes} bytes for 200 keys under a quota of {per_hour}");
+    }
+}
+
+/// The principal has used up to half of its quota for a window, and then all of it at once. Layers
+/// that were sized for the quota from the start would have a full one among them.
+#[test]
+fn a_flood_finds_no_more_false_positives_than_in_one_layer_for_the_quota() {
+    for per_hour in [2_000, 20_000, 1_000_000] {
+        let size = builder().build().unwrap().size_of_filter(per_hour);
+        let of_one_layer = size.false_positive_rate / 4.0;
+        for usual in [0, per_hour / 100, per_hour / 16, per_hour / 8] {
+            let engine = engine(builder().default_quota(quota(per_hour as f64, 1.0)));
+            let alice = &engine.intern("alice", 0);
+            (0..8).for_each(|period| remember(&engine, alice, 0..usual, period * PERIOD));
+            admitted(&engine, alice, 1 << 40..(1 << 40) + 2 * per_hour, 8 * PERIOD);
+            let stats = engine.stats(alice, 8 * PERIOD);
+            assert!(stats.throttled > 0 && stats.layers <= 10, "{usual} of {per_hour}: {stats:?}");
+            let factor = stats.false_positive_rate / of_one_layer;
+            assert!(factor < 1.2, "{usual} of {per_hour}: {factor} times the rate of one layer");
+        }
+    }
+}
+
 #[test]
 fn an_engine_with_the_calculated_memory_forgets_nothing() {
     for (per_minute, has_quota) in [(17_000, false), (40_000, false), (40_000, true)] {
@@ -123,12 +163,13 @@ fn measured_and_allowed(ids: u64) -> (f64, f64) {
     const ASKED: u64 = 1_000_000;
     let engine = engine(builder().max_memory_bytes(1 << 33).default_quota(quota(ids as f64, 1.0)));
     let alice = &engine.intern("alice", 0);
-    for layer in 0..4 {
+    // The first period only shows how many IDs come, and has expired at the end.
+    for layer in 0..5 {
         remember(&engine, alice, layer * ids / 4..(layer + 1) * ids / 4, layer * PERIOD);
     }
-    assert_eq!(engine.stats(alice, 3 * PERIOD).layers, 4);
+    assert_eq!(engine.stats(alice, 4 * PERIOD).layers, 4);
     let wrong =
-        (1 << 40..(1 << 40) + ASKED).filter(|&pid| engine.contains(alice, pid, 3 * PERIOD)).count() as f64;
+        (1 << 40..(1 << 40) + ASKED).filter(|&pid| engine.contains(alice, pid, 4 * PERIOD)).count() as f64;
     (wrong / ASKED as f64, RATE + 4.0 * (RATE / ASKED as f64).sqrt())
 }
 
