@@ -54,7 +54,8 @@ pub struct Config {
     limiter: Limiter,
     max_throttle_ms: u32,
     max_principals: u32,
-    max_memory_bytes: u64,
+    /// The memory limit in bytes, if the user has set one.
+    pub(crate) memory_limit: Option<u64>,
     pub(crate) clock_kind: ClockKind,
     seed: Seed,
 }
@@ -135,10 +136,11 @@ impl Config {
         self.max_principals
     }
 
-    /// Returns how many bytes of memory the engine may use.
+    /// Returns how many bytes of memory the engine may use. Without a limit that is 1 TiB, the most
+    /// that an engine can hold.
     #[must_use]
     pub fn max_memory_bytes(&self) -> u64 {
-        self.max_memory_bytes
+        self.memory_limit.unwrap_or(MAX_MEMORY_BYTES)
     }
 
     /// Returns what the times of the calls are.
@@ -205,7 +207,7 @@ impl Default for ConfigBuilder {
             limiter: Limiter::TokenBucket,
             max_throttle_ms: 30_000,
             max_principals: 10_000,
-            max_memory_bytes: 64 << 20,
+            memory_limit: None,
             clock_kind: ClockKind::Real,
             seed: Seed(0),
         };
@@ -245,7 +247,8 @@ impl ConfigBuilder {
 
     /// Sets the quota of principals that have none of their own.
     ///
-    /// By default there is none: everything is counted, but nothing is throttled.
+    /// By default there is none: new keys are counted, but no quota throttles them. A name beyond
+    /// [`max_principals`](Self::max_principals) is refused all the same.
     #[must_use]
     pub fn default_quota(mut self, quota: Option<Quota>) -> Self {
         self.config.default_quota = quota;
@@ -276,21 +279,28 @@ impl ConfigBuilder {
     }
 
     /// Sets how many principals the engine can hold, beside as many with limits of their own.
-    /// Default: 10,000.
+    /// Default: 10,000. The keys of further names are refused, even if there is no other limit.
+    ///
+    /// The maximum is a million, or one for each 640 bytes of a memory limit if that is fewer.
     #[must_use]
     pub fn max_principals(mut self, max_principals: u32) -> Self {
         self.config.max_principals = max_principals;
         self
     }
 
-    /// Sets how many bytes of memory the engine may use. Default: 64 MiB.
+    /// Sets a memory limit in bytes. By default there is none: the engine grows with its keys for
+    /// as long as the system has memory, and forgets no key early.
+    ///
+    /// At the limit, the largest principals without a key limit forget their oldest keys early.
+    /// After that, new keys under a key limit are refused. Principals may take half of the limit,
+    /// including those with limits of their own.
     ///
     /// Under a key limit, two small parts of a principal are not counted. Keys from before the
     /// limit, or from an older release's snapshot, take up to 1 kB until they have come again or
     /// expired. More than 8 layers take up to 400 bytes.
     #[must_use]
     pub fn max_memory_bytes(mut self, max_memory_bytes: u64) -> Self {
-        self.config.max_memory_bytes = max_memory_bytes;
+        self.config.memory_limit = Some(max_memory_bytes);
         self
     }
 
@@ -329,11 +339,17 @@ impl ConfigBuilder {
         within("layers", config.layers, MIN_LAYERS, MAX_LAYERS, "")?;
         check_false_positive_rate(config.false_positive_rate)?;
         within("max_throttle_ms", config.max_throttle_ms, 1, MAX_THROTTLE_MS, " (milliseconds)")?;
-        let memory = config.max_memory_bytes;
+        let memory = config.max_memory_bytes();
         within("max_memory_bytes", memory, MIN_MEMORY_BYTES, MAX_MEMORY_BYTES, " (bytes)")?;
         let affordable = (memory / 4 / BYTES_PER_PRINCIPAL_SLOT).min(u64::from(MAX_PRINCIPALS));
-        let under = format!(" (under max_memory_bytes = {memory})");
-        within("max_principals", u64::from(config.max_principals), 1, affordable, &under)?;
+        let under = config.memory_limit.map(|bytes| format!(" (under max_memory_bytes = {bytes})"));
+        within(
+            "max_principals",
+            u64::from(config.max_principals),
+            1,
+            affordable,
+            &under.unwrap_or_default(),
+        )?;
         Ok(config.with_seed(seed.map_or_else(secret_seed, |Seed(seed)| seed)))
     }
 }
@@ -392,8 +408,9 @@ mod tests {
             refused(b().max_memory_bytes(1)),
             "max_memory_bytes = 1: must be 1048576 to 1099511627776 (bytes)"
         );
+        assert_eq!(refused(b().max_principals(0)), "max_principals = 0: must be 1 to 1000000");
         assert_eq!(
-            refused(b().max_principals(0)),
+            refused(b().max_principals(0).max_memory_bytes(64 << 20)),
             "max_principals = 0: must be 1 to 104857 (under max_memory_bytes = 67108864)"
         );
     }

@@ -14,8 +14,6 @@ use crate::trace::Event;
 const MOST_SETTINGS: usize = 64;
 /// The least time between two sweeps. With short windows, one per layer would take long.
 const SWEEP_EVERY_MS: u64 = 60_000;
-/// More than any engine uses, so that the report shows what a setting really needs.
-const ENGINE_BYTES: u64 = 1 << 40;
 /// Fixed, so that the same trace always gives the same report.
 const SEED: u64 = 0x5eed;
 const MOST_POINTS: u64 = 512;
@@ -42,13 +40,13 @@ impl Setting {
     pub fn config(&self, principals: u32) -> Result<Config, ConfigError> {
         // The burst is checked without a rate, too.
         let quota = Quota::per_hour(self.rate_per_hour.unwrap_or(1.0), self.burst)?;
+        // Unlike the agent, this has no memory limit, so the report shows what a setting needs.
         Config::builder()
             .window_ms(self.window_ms)
             .layers(self.layers)
             .false_positive_rate(self.false_positive_rate)
             .default_quota(self.rate_per_hour.map(|_| quota))
             .max_principals(principals)
-            .max_memory_bytes(ENGINE_BYTES)
             // A trace is in order, and may have a gap of years.
             .monotonic_clock(true)
             .seed(SEED)

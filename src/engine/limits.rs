@@ -255,13 +255,14 @@ impl Engine {
 
     fn too_many_names(&self) -> ConfigError {
         let names = self.config.max_principals();
-        let bytes = self.config.max_memory_bytes();
+        let memory = match self.config.memory_limit {
+            Some(bytes) => format!("half of max_memory_bytes = {bytes}"),
+            None => "the system's memory".to_owned(),
+        };
         ConfigError {
             field: "names with their own limits",
             value: "too many".to_owned(),
-            range: format!(
-                "at most max_principals = {names}, and fit into half of max_memory_bytes = {bytes}"
-            ),
+            range: format!("at most max_principals = {names}, and fit into {memory}"),
         }
     }
 

@@ -100,7 +100,9 @@ pub(crate) use tenants::Usage;
 /// clock. [`ClockKind`](crate::ClockKind) says what becomes of times that are late or wrong. A time
 /// above [`MAX_TIME_MS`](Self::MAX_TIME_MS) is an error.
 ///
-/// A decision never returns an error, even when the engine is full:
+/// The memory follows the keys that come. The engine forgets no key early, unless you set a
+/// [memory limit](crate::ConfigBuilder::max_memory_bytes) or the system refuses it memory. A
+/// decision never returns an error, even when the engine is full:
 ///
 /// - The keys of a new principal that gets no slot or no memory are refused.
 /// - If there is no memory to store a new key, the engine admits it as the quota allows, but does
@@ -160,7 +162,7 @@ pub struct Engine {
     /// reported counters from falling.
     max_reported_counts: CumulativeCounts,
     /// The reservation for the engine's fixed memory, including the registry and its counters.
-    _fixed: Reservation,
+    fixed: Reservation,
 }
 
 impl Engine {
@@ -175,14 +177,18 @@ impl Engine {
     #[must_use]
     #[allow(clippy::missing_panics_doc, reason = "a checked config leaves no cause")]
     pub fn new(config: Config) -> Self {
-        let budget = Budget::new(config.max_memory_bytes());
+        let budget = config.memory_limit.map_or_else(Budget::unlimited, Budget::new);
         let fixed_bytes = BYTES_PER_ENGINE + config.bytes_of_slots(config.max_principals());
         // A limiter's clock may have any origin.
         let max_time_ms = if config.has_only_tables { MAX_ANY_MS } else { Self::MAX_TIME_MS };
         Self {
-            _fixed: budget.reserve(fixed_bytes).expect("Config checks that the fixed part fits"),
+            fixed: budget.reserve(fixed_bytes).expect("Config checks that the fixed part fits"),
             period_ms: config.layer_period_ms(),
-            growth: Box::new(SharedGrowth::new(config.false_positive_rate(), config.layers(), budget.limit)),
+            growth: Box::new(SharedGrowth::new(
+                config.false_positive_rate(),
+                config.layers(),
+                config.memory_limit,
+            )),
             registry: Registry::new(&config),
             limits: Limits::new(&config),
             names_budget: Budget::new(budget.limit / 2),

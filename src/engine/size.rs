@@ -37,8 +37,9 @@ impl Config {
     /// Returns the size of a filter that remembers `keys` keys at once, for a principal with a
     /// quota.
     ///
-    /// The keys are expected to come evenly over a window. The result may exceed
-    /// `max_memory_bytes`. An engine for one principal needs these bytes and 1 MiB more.
+    /// The keys are expected to come evenly over a window. As its memory limit, an engine for one
+    /// principal needs these bytes and 1 MiB more. While memory is plentiful, the engine rounds its
+    /// layers up, and can take three times as much.
     ///
     /// src/ring/shape.rs has the formula. docs/library-measurements.md has the bytes for each key.
     ///

@@ -207,7 +207,8 @@ fn a_thread_that_is_stopped_anywhere_costs_a_filter_no_key() {
 #[test]
 fn nothing_is_evicted_for_a_layer_that_another_thread_has_added() {
     let is_before_the_reservation = |&stop: &u32| {
-        let engine = Arc::new(Engine::new(Config::builder().seed(7).build().unwrap()));
+        let engine =
+            Arc::new(Engine::new(Config::builder().seed(7).max_memory_bytes(64 << 20).build().unwrap()));
         let alice = &engine.intern("alice", 0);
         (0..100).for_each(|key| _ = engine.track(alice, key, 0));
         let layer_bytes = engine.copy_of(alice.id()).unwrap().keys.ring.bytes();

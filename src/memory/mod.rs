@@ -8,6 +8,9 @@
 //! call copies the page. Only one of the two copies counts against the limit, so each running call
 //! may hold one page beyond the limit.
 //!
+//! An engine without a limit grows for as long as the system has memory. Rust ends a process whose
+//! small allocation fails, so such an engine stops growing while [`SPARE_BYTES`] are still left.
+//!
 //! # Terms
 //!
 //! - A *reader* is a running call that has loaded a Bloom filter [layer](crate::ring#terms). An
@@ -22,12 +25,19 @@ mod release;
 pub(crate) use mapped::Mapping;
 pub(crate) use release::Releases;
 
+use crate::config::MAX_MEMORY_BYTES;
 use crate::sync::{Arc, AtomicU64, Ordering::Relaxed, step};
+
+/// The bytes that an engine without a memory limit leaves to the system. They cover the copy of a
+/// table's largest page, and the small allocations of the engine and its host.
+pub(crate) const SPARE_BYTES: u64 = 1 << 20;
 
 /// A memory limit, and the count of the bytes that are reserved under it.
 pub(crate) struct Budget {
     /// The maximum number of bytes that can be reserved.
     pub(crate) limit: u64,
+    /// Whether the user has set no limit, so that only the system stops the engine's growth.
+    is_unlimited: bool,
     counts: Arc<Counts>,
 }
 
@@ -47,7 +57,18 @@ impl Budget {
     pub(crate) fn new(limit: u64) -> Self {
         let counts =
             Counts { used: AtomicU64::new(0), leaving: AtomicU64::new(0), releases: Releases::new() };
-        Self { limit, counts: Arc::new(counts) }
+        Self { limit, is_unlimited: false, counts: Arc::new(counts) }
+    }
+
+    /// Creates the budget of an engine without a memory limit.
+    pub(crate) fn unlimited() -> Self {
+        Self { is_unlimited: true, ..Self::new(MAX_MEMORY_BYTES) }
+    }
+
+    /// Whether the system lets the engine grow: it still has [`SPARE_BYTES`]. Under a memory limit
+    /// this is always `true`, because the user has said how much memory there is.
+    pub(crate) fn system_has_room(&self) -> bool {
+        !self.is_unlimited || can_allocate(SPARE_BYTES)
     }
 
     #[inline]
@@ -65,9 +86,9 @@ impl Budget {
         self.counts.leaving.load(Relaxed)
     }
 
-    /// Whether `bytes` more fit under the limit now.
+    /// Whether `bytes` more fit under the limit now, and the system lets the engine grow.
     pub(crate) fn has_free(&self, bytes: u64) -> bool {
-        self.used().saturating_add(bytes) <= self.limit
+        self.used().saturating_add(bytes) <= self.limit && self.system_has_room()
     }
 
     /// Whether `bytes` more will fit under the limit once all readers of evicted layers are done.

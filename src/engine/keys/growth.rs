@@ -12,6 +12,7 @@
 //! Terms are defined in [`engine`](crate::engine#terms) and [`keys`](crate::engine::keys#terms).
 
 use super::{EXACT_SET_CAPACITY, Keys};
+use crate::config::MAX_MEMORY_BYTES;
 use crate::ring::Window;
 use crate::ring::growth::{Demand, FullPeriod, LARGEST_LAYER_DIVISOR, first_shape, flood_bytes, with_margin};
 use crate::ring::shape::{Shape, Sizing};
@@ -20,6 +21,9 @@ use crate::ring::shape::{Shape, Sizing};
 /// number.
 const QUOTA_DIVISOR: u64 = 8;
 
+/// The bytes that stand in for a missing memory limit where a layer is sized on a guess.
+const DEFAULT_GUESS_LIMIT: u64 = 64 << 20;
+
 /// The rules that size the layers of all principals of one engine.
 pub(crate) struct SharedGrowth {
     sizing: Sizing,
@@ -27,20 +31,30 @@ pub(crate) struct SharedGrowth {
     periods: u32,
     /// The engine's memory limit in bytes.
     limit: u64,
+    /// What counts as the limit where a layer is made larger than its keys need, on a guess. It is
+    /// lower than `limit` if the user has set none.
+    guess_limit: u64,
 }
 
 impl SharedGrowth {
     /// Creates the rules for the false-positive rate `rate`, a window of `periods` periods, and a
-    /// memory limit of `limit` bytes.
-    pub(crate) fn new(rate: f64, periods: u32, limit: u64) -> Self {
-        Self { sizing: Sizing::new(rate, periods, limit / LARGEST_LAYER_DIVISOR), periods, limit }
+    /// memory limit of `limit` bytes, if there is one.
+    pub(crate) fn new(rate: f64, periods: u32, limit: Option<u64>) -> Self {
+        let guess_limit = limit.unwrap_or(DEFAULT_GUESS_LIMIT);
+        let limit = limit.unwrap_or(MAX_MEMORY_BYTES);
+        Self {
+            sizing: Sizing::new(rate, periods, limit / LARGEST_LAYER_DIVISOR),
+            periods,
+            limit,
+            guess_limit,
+        }
     }
 
     /// Plans a principal's next layer: returns the start time of its period, and its shape. Returns
     /// `None` if the current layer still has free capacity.
     ///
-    /// `per_hour` is the principal's quota of new keys, and `used` is the bytes of the memory limit
-    /// that the whole engine uses.
+    /// `per_hour` is the principal's quota of new keys, and `used` is the bytes of memory that
+    /// the whole engine uses.
     pub(crate) fn next_layer(
         &self,
         keys: &Keys,
@@ -57,7 +71,7 @@ impl SharedGrowth {
             // The current period has no layer yet, so a new period starts now.
             return Some((window.now_ms, self.first_layer(sizing, keys, quota_keys, used, window)));
         };
-        let mut capacity = period.next_capacity(sizing, flood_bytes(self.limit, used));
+        let mut capacity = period.next_capacity(sizing, flood_bytes(self.guess_limit, used));
         if let Some(quota_keys) = quota_keys {
             // The quota will soon slow a flood down, so beyond its capacity the layers only double.
             capacity = capacity.min(quota_keys.max(period.shapes[0].capacity.saturating_mul(2)));
@@ -93,7 +107,7 @@ impl SharedGrowth {
         let demand = Demand::of(&keys.ring, window);
         let lasting = demand.lasting(if demand.is_second_whole { 2 } else { 1 });
         let was_burst = lasting < demand.busiest / 2;
-        let is_plentiful = || shape_for(demand.busiest).bytes() <= self.limit.saturating_sub(used) / 2;
+        let is_plentiful = || shape_for(demand.busiest).bytes() <= self.guess_limit.saturating_sub(used) / 2;
         let planned = if was_burst && !is_plentiful() { lasting } else { demand.busiest };
 
         // The keys of an exact set that has overflowed move to this layer, and more will come.
@@ -113,7 +127,7 @@ impl SharedGrowth {
         let hours = window_ms as f64 / 3_600_000.0;
         // Smaller layers get extra blocks. The maximum keeps those from large layers, also under a
         // quota of a billion that is meant as "no limit".
-        let max_keys = self.sizing.capacity_of(self.limit / LARGEST_LAYER_DIVISOR, 0) / QUOTA_DIVISOR;
+        let max_keys = self.sizing.capacity_of(self.guess_limit / LARGEST_LAYER_DIVISOR, 0) / QUOTA_DIVISOR;
         ((per_hour * hours / f64::from(self.periods)).ceil() as u64).clamp(1, max_keys.max(1))
     }
 }
@@ -135,8 +149,9 @@ mod tests {
 
     #[test]
     fn the_capacity_for_a_quota_multiplies_by_the_window() {
-        let start =
-            |per_hour, window_ms| SharedGrowth::new(0.001, 4, 1 << 40).quota_capacity(per_hour, window_ms);
+        let start = |per_hour, window_ms| {
+            SharedGrowth::new(0.001, 4, Some(1 << 40)).quota_capacity(per_hour, window_ms)
+        };
         assert_eq!(start(1000.0, 3_600_000), 250);
         assert_eq!(start(100.0, 3_600_000), 25);
         assert_eq!(start(1000.0, 7_200_000), 500);
@@ -146,7 +161,7 @@ mod tests {
 
     #[test]
     fn no_quota_counts_for_more_than_an_eighth_of_the_largest_layer() {
-        let growth = SharedGrowth::new(0.001, 4, 64 << 20);
+        let growth = SharedGrowth::new(0.001, 4, None);
         for per_hour in [1e9, 1e300, f64::MAX] {
             let start = growth.quota_capacity(per_hour, 3_600_000);
             assert!(growth.sizing.shape(start, 0).bytes() <= 1 << 20);

@@ -17,6 +17,7 @@ mod pages;
 mod shortage;
 mod sweep;
 mod sweeper;
+mod system;
 
 pub(crate) use shortage::Shortage;
 pub(crate) use sweeper::Sweeper;
@@ -107,7 +108,10 @@ impl Engine {
         let Some(memory) = self.reserve_while(Layer::bytes_for(shape), wait_policy, &is_needed) else {
             return if is_needed() { AddLayerResult::NoMemory } else { AddLayerResult::NotNeeded };
         };
-        self.publish_layer(id, &Layer::reserved(start_ms, shape, memory), window)
+        match self.allocate_layer(start_ms, shape, memory) {
+            Some(layer) => self.publish_layer(id, &layer, window),
+            None => AddLayerResult::NoMemory,
+        }
     }
 
     /// Adds `layer` to a principal as its newest layer. Does nothing if another thread has added a
@@ -149,6 +153,9 @@ impl Engine {
     /// would exceed half of the limit, or if the bytes cannot be freed.
     pub(crate) fn reserve_for_name(&self, bytes: u64) -> Option<NameMemory> {
         let in_names_part = self.names_budget.reserve(bytes)?;
+        if !self.make_room_in_system() {
+            return None;
+        }
         let in_total = self.reserve(bytes, WaitPolicy::Long)?;
         Some(NameMemory::new(in_names_part, in_total))
     }
@@ -198,6 +205,7 @@ impl Engine {
             WaitPolicy::Short => SHORT_WAIT_STEPS,
             WaitPolicy::Long => LONG_WAIT_STEPS,
         };
+        let headroom = self.budget.limit / EVICTION_HEADROOM_DIVISOR;
         for wait_step in 0..wait_steps {
             if let Some(reserved) = self.budget.reserve(bytes) {
                 return Some(reserved);
@@ -205,7 +213,7 @@ impl Engine {
             if !is_needed() {
                 return None;
             }
-            let eviction = self.evict(bytes, is_needed);
+            let eviction = self.evict(bytes, headroom, is_needed);
             if let Some(reserved) = self.budget.reserve(bytes) {
                 return Some(reserved);
             }
@@ -218,15 +226,14 @@ impl Engine {
             return None;
         }
         // The evicted layers still have readers. Evict further layers instead of failing.
-        self.evict(bytes.saturating_add(self.budget.leaving()), is_needed);
+        self.evict(bytes.saturating_add(self.budget.leaving()), headroom, is_needed);
         self.budget.reserve(bytes)
     }
 
-    /// Evicts layers to make room for `bytes`, without waiting for their readers. Expired layers
-    /// are evicted first, and then the oldest layers of the largest principals.
-    fn evict(&self, bytes: u64, is_needed: IsNeeded<'_>) -> Eviction {
-        // Try to free some headroom, too.
-        let wanted = bytes.saturating_add(self.budget.limit / EVICTION_HEADROOM_DIVISOR);
+    /// Evicts layers to make room for `bytes` and the `headroom`, without waiting for their
+    /// readers. Expired layers go first, and then the oldest layers of the largest principals.
+    fn evict(&self, bytes: u64, headroom: u64, is_needed: IsNeeded<'_>) -> Eviction {
+        let wanted = bytes.saturating_add(headroom);
         let mut eviction = Eviction::Unrestricted;
         if self.budget.will_fit(wanted) {
             return eviction;

@@ -41,12 +41,16 @@ impl Engine {
             self.begin_table(id);
             return true;
         };
-        let Some(RebuildPlan { page, large, small }) =
+        let Some(RebuildPlan { page, large, small, is_live }) =
             table.plan_rebuild(key.hash, principal.key_limit, window)
         else {
             return true;
         };
         drop(principal);
+        // A page can grow within the bytes that its table has reserved long ago, so ask each time.
+        if !is_live && !self.make_room_in_system() {
+            return false;
+        }
         if let Some(memory) = self.budget.reserve(large.extra_bytes) {
             self.rebuild(id, Some(&page), large, Some(memory));
         } else if let Some(memory) = self.reserve(small.extra_bytes, WaitPolicy::Long) {

@@ -80,6 +80,11 @@ impl Index {
         Some(self.search_in(&self.chunks.get(number / CHUNK_BUCKETS)?[number % CHUNK_BUCKETS], hash))
     }
 
+    /// Whether the bucket of the name with this hash is allocated. If not, the name is missing.
+    pub(super) fn has_bucket(&self, hash: u64) -> bool {
+        self.chunks.get(self.bucket_number(hash) / CHUNK_BUCKETS).is_some()
+    }
+
     /// Starts a search that can add or remove the name, and allocates its bucket if that is
     /// missing.
     pub(super) fn search_to_change(&self, hash: u64) -> Search<'_> {

@@ -93,6 +93,17 @@ fn a_flood_finds_no_more_false_positives_than_in_one_layer_for_the_quota() {
 }
 
 #[test]
+fn without_a_memory_limit_an_engine_grows_and_forgets_no_key() {
+    const KEYS: u64 = 1_000;
+    let engine = engine(builder().default_quota(quota(1e4, 1.0)).false_positive_rate(1e-6));
+    let all: Vec<_> = (0..2_000).map(|n| engine.intern(&format!("tenant-{n}"), 0)).collect();
+    all.iter().for_each(|tenant| remember(&engine, tenant, 0..KEYS, 0));
+    assert!(all.iter().all(|tenant| admitted(&engine, tenant, 0..KEYS, 3 * PERIOD) == 0));
+    let totals = engine.totals(3 * PERIOD);
+    assert!(totals.memory_bytes > 64 << 20 && totals.evicted_layers == 0, "{totals:?}");
+}
+
+#[test]
 fn an_engine_with_the_calculated_memory_forgets_nothing() {
     for (per_minute, has_quota) in [(17_000, false), (40_000, false), (40_000, true)] {
         let quota = quota(60.0 * per_minute as f64, 1.0).filter(|_| has_quota);

@@ -21,9 +21,11 @@ import org.apache.kafka.common.security.auth.KafkaPrincipal;
  *       huge rate reserves no huge filter, and a rate that is too low loses no ID.
  *   <li>{@code falsePositiveRate} is the rate of all layers together. In the KIP it is that of one
  *       layer.
- *   <li>The memory is bounded, by the default in {@link TollgateConfig}. Principals beyond its
- *       {@code maxPrincipals} share one filter, in which each still has its own IDs.
+ *   <li>Principals beyond the default {@code maxPrincipals} of {@link TollgateConfig} share one
+ *       filter, in which each still has its own IDs.
  * </ul>
+ *
+ * <p>The cache has no memory limit, so it forgets no ID early while the system has memory.
  *
  * <p>A principal is its type and its name, as in Kafka's quotas. So all sessions of a user count as
  * one, whatever a subclass of {@code KafkaPrincipal} adds. The cache keeps no such object.
