@@ -142,8 +142,8 @@ pub struct Engine {
     limits: Limits,
     /// The engine's memory limit, `max_memory_bytes`, and how much of it is used.
     budget: Budget,
-    /// The limit on the memory of names and principals: half of `budget`. That memory also counts
-    /// towards `budget`.
+    /// The limit on the memory of names and principals: half of `budget`, or all of it in a
+    /// limiter. That memory also counts towards `budget`.
     names_budget: Budget,
     shortage: Shortage,
     sweeper: Sweeper,
@@ -179,6 +179,9 @@ impl Engine {
     pub fn new(config: Config) -> Self {
         let budget = config.memory_limit.map_or_else(Budget::unlimited, Budget::new);
         let fixed_bytes = BYTES_PER_ENGINE + config.bytes_of_slots(config.max_principals());
+        // A limiter has no layers that need the other half. Its builder allows only as many tenants
+        // as fit, together with as many that have limits of their own.
+        let names_limit = if config.has_only_tables { budget.limit } else { budget.limit / 2 };
         // A limiter's clock may have any origin.
         let max_time_ms = if config.has_only_tables { MAX_ANY_MS } else { Self::MAX_TIME_MS };
         Self {
@@ -191,7 +194,7 @@ impl Engine {
             )),
             registry: Registry::new(&config),
             limits: Limits::new(&config),
-            names_budget: Budget::new(budget.limit / 2),
+            names_budget: Budget::new(names_limit),
             shortage: Shortage::new(),
             sweeper: Sweeper::new(&config),
             time: CachePadded::new(EngineTime::new(config.clock_kind, max_time_ms, config.window_ms())),

@@ -24,8 +24,7 @@ const DEFAULT_WINDOW: Duration = Duration::from_secs(3600);
 const DEFAULT_TENANTS: u64 = 100_000;
 const DEFAULT_MEMORY_BYTES: u64 = 512 << 20;
 /// The bytes of the memory limit that are planned for each possible tenant. This is over twice what
-/// a tenant with up to 64 keys takes, because the fixed state of all tenants may fill only half of
-/// the memory limit.
+/// a tenant with up to 64 keys takes, because as many tenants again may have limits of their own.
 const BYTES_PER_TENANT: u64 = 4096;
 /// The key limit that the engine gets for an unlimited tenant. It is so high that no memory can
 /// hold this many keys.

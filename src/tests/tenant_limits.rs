@@ -122,6 +122,20 @@ fn own_limits_are_bounded_and_each_gets_a_place_in_a_full_limiter() {
     assert_eq!(reason(&limiter, 3, 1), None);
 }
 
+/// The longest plain names, in the least memory that the builder allows for so many tenants.
+#[test]
+fn tenants_with_their_own_limits_take_no_place_of_the_others() {
+    const TENANTS: u32 = 1_000;
+    let settings = builder(&TestClock::default()).max_tenants(TENANTS).key_limit(1_000);
+    let limiter = settings.max_memory_bytes(4_096 * u64::from(TENANTS)).build().unwrap();
+    for tenant in 0..TENANTS {
+        limiter.set_key_limit(format!("{:64}", TENANTS + tenant), Some(5_000)).unwrap();
+    }
+    let refused = (0..TENANTS).filter(|tenant| limiter.check(format!("{tenant:64}"), 7).is_err());
+    assert_eq!(refused.count(), 0);
+    assert_eq!(reason(&limiter, "one too many", 7), Some(Reason::TooManyTenants));
+}
+
 #[test]
 fn is_active_admits_charges_and_renews_nothing() {
     for keys in [1, 500] {
