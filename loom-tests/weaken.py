@@ -214,7 +214,7 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      r"next, next.own_limits\(\),", "next, OwnLimits::default(),",
      "a_quota_set_while_its_name_is_interned_holds"),
     ("a cleared limit drops a principal with a key", "engine/maintenance/sweep.rs",
-     r"is_empty && view", "view",
+     r"is_empty && !has_live", "!has_live",
      "a_key_stays_while_the_last_own_limit_is_cleared"),
     ("a principal that has the quota is not swapped", "engine/limits.rs",
      r"self.set_limits\(next, next",

@@ -77,7 +77,8 @@ impl Engine {
     /// Sets the quota of a name, from its next call. `None` means no limit.
     ///
     /// A name with a quota or a key limit of its own keeps a place until both are cleared, also in
-    /// a snapshot. It does not count towards `max_principals`.
+    /// a snapshot. It does not count towards `max_principals`. When both are cleared, the place is
+    /// free at once. Only a name with active keys or a used quota stays, as an ordinary principal.
     ///
     /// A change does not refill the quota: the name keeps the tokens that its last quota left, even
     /// if it had no limit in between. It starts with the whole burst only if that quota has

@@ -241,6 +241,11 @@ impl Engine {
     /// Creates the principal of a name, marks it as listed, and returns its handle. Returns `None`
     /// if there is no slot or no memory for it.
     fn add_principal(&self, name: Name<'_>, coming: OwnLimits) -> Option<PrincipalId> {
+        // A principal whose own limits were cleared may have left a free slot in the main row. That
+        // slot must stay free for the next name with limits of its own.
+        if !coming.any() && !self.has_slot_for_others() {
+            return None;
+        }
         let window = self.window(self.time.latest_ms());
         let changes = self.limits.changes();
         let key_limit = self.limits.key_limit(coming);
@@ -265,9 +270,13 @@ impl Engine {
     /// Returns the rows in which a new principal with these own limits may get a slot. The spare
     /// row takes such principals, and as many others as they keep out of the main row.
     fn rows_for(&self, own: OwnLimits) -> Rows {
-        let with_own = self.limits.own_count();
-        let has_room = with_own > 0 && self.principal_count() < self.config.max_principals() + with_own;
+        let has_room = self.limits.own_count() > 0 && self.has_slot_for_others();
         if own.any() || has_room { Rows::MainOrSpare } else { Rows::Main }
+    }
+
+    /// Returns whether fewer than `max_principals` principals have no limits of their own.
+    fn has_slot_for_others(&self) -> bool {
+        self.principal_count() < self.config.max_principals() + self.limits.own_count()
     }
 
     /// Returns the value that a name without a place would get. It has no keys, and no memory.

@@ -50,6 +50,9 @@ impl KeyLimiter {
     }
 
     /// Puts a tenant back under the default key limit.
+    ///
+    /// If it has no own quota either, its place is free at once. Only a tenant with active keys or
+    /// a used quota stays, and counts towards `max_tenants` again. [`reset`](Self::reset) ends it.
     pub fn clear_key_limit(&self, tenant: impl ToKey) {
         let cleared = self.change(tenant, Change::ClearKeyLimit);
         debug_assert!(cleared.is_ok(), "it takes no memory");
@@ -68,7 +71,8 @@ impl KeyLimiter {
         self.change(tenant, Change::SetQuota(quota))
     }
 
-    /// Puts a tenant back under the default quota.
+    /// Puts a tenant back under the default quota, which can free its place as
+    /// [`clear_key_limit`](Self::clear_key_limit) does.
     pub fn clear_quota(&self, tenant: impl ToKey) {
         let cleared = self.change(tenant, Change::ClearQuota);
         debug_assert!(cleared.is_ok(), "it takes no memory");

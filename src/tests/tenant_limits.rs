@@ -137,6 +137,42 @@ fn tenants_with_their_own_limits_take_no_place_of_the_others() {
 }
 
 #[test]
+fn a_cleared_limit_gives_its_place_back_at_once() {
+    let limiter = builder(&TestClock::default()).max_tenants(1).key_limit(1).build().unwrap();
+    limiter.check("other", 1).unwrap();
+    for tenant in 0..3 {
+        limiter.set_key_limit(tenant, Some(2)).unwrap();
+        assert!(limiter.check(tenant, 1).is_ok() && limiter.forget(tenant, 1));
+        limiter.clear_key_limit(tenant);
+        assert_eq!(limiter.tenants(), 1);
+    }
+}
+
+#[test]
+fn the_place_of_a_cleared_limit_goes_to_no_tenant_beyond_the_maximum() {
+    let limiter = builder(&TestClock::default()).max_tenants(1).key_limit(1).build().unwrap();
+    limiter.set_key_limit("own", Some(2)).unwrap();
+    limiter.check("other", 1).unwrap();
+    limiter.clear_key_limit("own");
+    assert_eq!(reason(&limiter, "one too many", 1), Some(Reason::TooManyTenants));
+    limiter.set_key_limit("next", Some(2)).unwrap();
+}
+
+#[test]
+fn a_cleared_limit_ends_no_key_and_refills_no_quota() {
+    let limiter = builder(&TestClock::default()).quota(per_hour(2.0)).build().unwrap();
+    for tenant in ["active", "logged out"] {
+        limiter.set_key_limit(tenant, Some(5)).unwrap();
+        limiter.check(tenant, 1).unwrap();
+    }
+    limiter.forget("logged out", 1);
+    limiter.clear_key_limit("active");
+    limiter.clear_key_limit("logged out");
+    assert!(limiter.is_active("active", 1));
+    assert_eq!(limiter.remaining("logged out"), 1);
+}
+
+#[test]
 fn is_active_admits_charges_and_renews_nothing() {
     for keys in [1, 500] {
         let clock = TestClock::default();

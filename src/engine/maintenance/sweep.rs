@@ -109,16 +109,17 @@ impl Engine {
         })?
     }
 
-    /// Drops a principal that only its own limits have kept: it is idle, or has never had a key.
+    /// Drops a principal that only its own limits have kept: it has no live key, and its quota has
+    /// refilled.
     pub(crate) fn drop_if_unused(&self, id: PrincipalId) {
         self.view(id, |view| {
-            let value = view.copy();
-            let is_empty = value.admitted == 0 && value.keys.live_count(view.window) == 0;
-            // A key in a layer is not published, so it could go with the principal.
-            let may_go = is_empty && view.layers().is_empty() && !view.own_limits().any();
+            let window = view.window;
+            let is_empty = view.live_count() == 0 && view.quota_state().is_full(window.now_ms);
+            // A key in a live layer is not published, so it could go with the principal.
+            let has_live_layer = view.layers().first().is_some_and(|newest| window.is_live(newest.start_ms));
+            let may_go = is_empty && !has_live_layer && !view.own_limits().any();
             may_go.then(|| self.drop_principal(view))
         });
-        self.drop_if_idle(id);
     }
 
     /// Drops the principal that `view` has read, and returns the number of expired layers that it
