@@ -55,6 +55,9 @@ ROWS: list[tuple[str, str, str, str, str]] = [
     ("an eviction is published without its count", "filter/mod.rs",
      r"losses = (losses.plus\(ring.keep_newest\(plan)", r"\1",
      "a_lookup_against_an_eviction"),
+    ("a lookup leaves the claims open when it drops a layer", "filter/cleanup.rs",
+     r"state.claims.close\(&state.ring\);", "",
+     "an_insert_against_a_lookup_that_drops_a_layer"),
     ("a value is stored, whatever came in between", "engine/principal/view.rs",
      r"!self.cell.replace\(self.loaded, (Some.*)\) \{", r"loop { if self.cell.replace(&self.cell.load(), \1) { break false } } {",
      "racers_on_one_new_id_across_a_rotation re_record_against_rotation a_known_id_against_a_sweep "

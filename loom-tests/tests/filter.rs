@@ -102,3 +102,19 @@ fn a_lookup_against_an_eviction() {
         assert!(!model.0.contains(0), "nothing was evicted");
     });
 }
+
+/// The lookup drops the layer of the key 0, while a late insert still uses the claims.
+#[test]
+fn an_insert_against_a_lookup_that_drops_a_layer() {
+    explore(2, || {
+        let model = Model::new(24);
+        assert_eq!(model.insert(0, 2), 1);
+        let look_up = |model: &Model| {
+            PERIOD.with(|shown| shown.set(4));
+            u32::from(model.0.contains(0))
+        };
+        assert_eq!(race(&model, [|model| model.insert(1, 2), look_up]), [1, 0]);
+        assert!(model.0.contains(key_of(1, 0)) && model.0.contains(key_of(1, 1)));
+        assert_eq!((model.0.estimated_keys(), model.0.lost_keys()), (2, 0));
+    });
+}

@@ -160,6 +160,9 @@ impl LayeredBloomFilter {
             }
             State::of(&loaded).ring.contains_each(hashes, window, answers);
         }
+        if self.needs_cleanup(State::of(&loaded), window) {
+            self.clean_up(now_ms);
+        }
         if self.exact_keys.is_live(window) {
             for (answer, &key) in answers.iter_mut().zip(keys) {
                 *answer |= self.exact_keys.contains(key, window);

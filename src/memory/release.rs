@@ -4,7 +4,7 @@
 //! The last thread that uses a layer puts the layer's mapping into a queue. Each call that records
 //! a key then frees one step. Its key makes the system allocate at most one new page, which is no
 //! larger than a step. So the process does not grow while the queue drains, and the queue need not
-//! count against the memory limit.
+//! count against the memory limit. In a filter that gets no inserts, the lookups take the steps.
 //!
 //! Any number of threads take steps at once, and none waits for another. All orderings are relaxed:
 //! an arc-swap cell publishes the queue, and a stale count only causes a needless look at the queue
@@ -57,8 +57,9 @@ impl Releases {
         });
     }
 
+    /// Whether a mapping waits to be freed. Wait-free.
     #[inline(always)]
-    fn is_waiting(&self) -> bool {
+    pub(crate) fn is_waiting(&self) -> bool {
         IS_AVAILABLE && self.0.length.load(Relaxed) != 0
     }
 

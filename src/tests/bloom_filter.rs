@@ -125,3 +125,45 @@ fn errors_name_the_argument() {
     assert!(error(1, Duration::MAX, 0.01).starts_with("window = "));
     assert_eq!(error(1, WINDOW, f64::NAN), "false_positive_rate = NaN: must be 0.000001 to 0.5");
 }
+
+#[test]
+fn lookups_free_each_expired_layer_of_a_filter_that_gets_no_inserts() {
+    const PERIOD_MS: u64 = WINDOW_MS / 3;
+    let lookups: [fn(&LayeredBloomFilter, u64) -> bool; 2] =
+        [|filter, key| filter.contains(key), |filter, key| filter.contains_many([key, key])[0]];
+    for contains in lookups {
+        let clock = TestClock::default();
+        let filter = builder(100_000, &clock).build().unwrap();
+        let empty_bytes = filter.memory_bytes();
+        filter.insert(1);
+        clock.pass(PERIOD_MS);
+        filter.insert(2);
+        let full_bytes = filter.memory_bytes();
+        clock.pass(3 * PERIOD_MS);
+        assert!(!contains(&filter, 1) && contains(&filter, 2));
+        assert!(filter.memory_bytes() < full_bytes * 2 / 3);
+        assert_eq!(filter.estimated_keys(), 1);
+        clock.pass(PERIOD_MS);
+        assert!(!contains(&filter, 2));
+        assert_eq!((filter.memory_bytes(), filter.lost_keys()), (empty_bytes, 0));
+        assert!(filter.insert(2) && !filter.insert(2));
+        assert_eq!(filter.estimated_keys(), 1);
+    }
+}
+
+/// A swap is not wait-free.
+#[test]
+fn a_lookup_takes_no_swap_for_a_third_of_a_window_after_an_insert() {
+    const PERIOD_MS: u64 = WINDOW_MS / 3;
+    let clock = TestClock::default();
+    let filter = builder(100, &clock).build().unwrap();
+    filter.insert(1);
+    clock.pass(3 * PERIOD_MS);
+    filter.insert(2);
+    clock.pass(PERIOD_MS - 1);
+    filter.insert(3);
+    clock.pass(PERIOD_MS);
+    let swaps = crate::sync::SWAPS.get();
+    assert!(!filter.contains(1) && filter.contains_many([2, 3]) == [true, true]);
+    assert_eq!(crate::sync::SWAPS.get(), swaps);
+}
