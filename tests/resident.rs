@@ -13,6 +13,10 @@ use tollgate::{Config, Engine, LayeredBloomFilter, LayeredBloomFilterBuilder, Qu
 
 const MIB: i64 = 1 << 20;
 const PERIOD_MS: u64 = 20 * 60_000;
+/// A key takes about nine bytes in an engine, which rounds a layer up to at most twice its keys.
+const LAYER_BYTES_PER_KEY: u64 = 14;
+/// The period of an engine's clock that the tests call 0.
+const FIRST_PERIOD: u64 = 3;
 
 /// Each test holds this lock, because it measures the whole process.
 static ALONE: Mutex<()> = Mutex::new(());
@@ -31,7 +35,7 @@ enum Host {
 }
 
 impl Host {
-    /// Their layers have about `layer_bytes`.
+    /// Their first layers have about `layer_bytes`, and are nearly empty.
     fn both(layer_bytes: i64) -> [Self; 2] {
         let period = Arc::new(AtomicU64::new(0));
         let shown = Arc::clone(&period);
@@ -39,13 +43,11 @@ impl Host {
             LayeredBloomFilter::builder(layer_bytes as u64 * 11 / 10, Duration::from_secs(3600), 0.001)
                 .max_memory_bytes(6 * layer_bytes as u64)
                 .clock(move || Duration::from_millis(shown.load(Relaxed) * PERIOD_MS));
-        // Under such a quota, a layer starts with a 64th of the memory.
-        let config =
-            Config::builder().seed(1).window_ms(4 * PERIOD_MS).monotonic_clock(true).max_principals(1);
-        let config =
-            config.default_quota(Quota::per_hour(1e12, 1.0).ok()).max_memory_bytes(64 * layer_bytes as u64);
         let filter = Box::new(builder.clone().build().unwrap());
-        [Self::Filter(filter, builder, period), Self::Engine(Box::new(Engine::new(config.build().unwrap())))]
+        [
+            Self::Filter(filter, builder, period),
+            Self::Engine(Box::new(engine_with_a_layer(layer_bytes as u64))),
+        ]
     }
 
     fn insert(&self, keys: Range<u64>, period: u64) {
@@ -55,8 +57,9 @@ impl Host {
                 keys.for_each(|key| _ = filter.insert(key));
             }
             Self::Engine(engine) => {
-                let alice = &engine.intern("alice", period * PERIOD_MS);
-                keys.for_each(|key| _ = engine.track(alice, key, period * PERIOD_MS));
+                let now_ms = (FIRST_PERIOD + period) * PERIOD_MS;
+                let alice = &engine.intern("alice", now_ms);
+                keys.for_each(|key| _ = engine.track(alice, key, now_ms));
             }
         }
     }
@@ -74,11 +77,32 @@ impl Host {
                 let restored = builder.clone().restore(&filter.snapshot().unwrap()).unwrap();
                 Self::Filter(Box::new(restored), builder.clone(), Arc::clone(period))
             }
-            Self::Engine(engine) => Self::Engine(Box::new(
-                Engine::restore(engine.config().clone(), &engine.snapshot(0), 0).unwrap().0,
-            )),
+            Self::Engine(engine) => Self::Engine(Box::new(restored(engine, engine.config().clone()))),
         }
     }
+}
+
+fn restored(engine: &Engine, config: Config) -> Engine {
+    let now_ms = FIRST_PERIOD * PERIOD_MS;
+    Engine::restore(config, &engine.snapshot(now_ms), now_ms).unwrap().0
+}
+
+/// An engine sizes a layer by the keys that came before. So a burst comes first, and a restore into
+/// little memory then leaves out the burst's own layers.
+fn engine_with_a_layer(layer_bytes: u64) -> Engine {
+    let config = |bytes| {
+        let config = Config::builder().seed(1).window_ms(4 * PERIOD_MS).monotonic_clock(true);
+        // Under such a quota, the layers grow through the size of a 64th of the memory.
+        let config = config.default_quota(Quota::per_hour(1e12, 1.0).ok());
+        config.max_principals(1).false_positive_rate(1e-6).max_memory_bytes(bytes).build().unwrap()
+    };
+    let engine = Engine::new(config(64 * layer_bytes));
+    let alice = &engine.intern("alice", 0);
+    (0..layer_bytes / LAYER_BYTES_PER_KEY).for_each(|key| _ = engine.track(alice, !key, 0));
+    let burst_bytes = engine.totals(0).memory_bytes;
+    let _ = engine.track(alice, 1 << 40, FIRST_PERIOD * PERIOD_MS);
+    let newest_bytes = engine.totals(0).memory_bytes - burst_bytes;
+    restored(&restored(&engine, config(newest_bytes + (64 << 10))), engine.config().clone())
 }
 
 /// Each period's layer is made by another thread, which has an arena of its own in glibc. The keys
@@ -86,7 +110,7 @@ impl Host {
 #[test]
 fn the_process_holds_what_is_counted_whichever_thread_has_made_a_layer() {
     const THREADS: u64 = 16;
-    const KEYS: u64 = 10_000;
+    const KEYS: u64 = 4 * MIB as u64 / LAYER_BYTES_PER_KEY;
     let _alone = ALONE.lock().unwrap();
     for host in Host::both(4 * MIB) {
         let before = resident_bytes();
@@ -137,7 +161,7 @@ fn an_expired_layer_goes_back_in_steps_while_the_process_does_not_grow() {
 fn a_restore_touches_no_page_that_stays_empty() {
     let _alone = ALONE.lock().unwrap();
     for host in Host::both(64 * MIB) {
-        host.insert(0..if matches!(host, Host::Engine(_)) { 67 } else { 3 }, 0);
+        host.insert(0..3, 0);
         let before = resident_bytes();
         let restored = host.restored();
         let grown = resident_bytes() - before;
