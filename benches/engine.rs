@@ -18,13 +18,15 @@ pub fn known_keys() {
     const LAYERS: u64 = 4;
     const PER_LAYER: u64 = 250_000;
     const BATCH: usize = 256;
-    // The quota only sets the size of the layers: `remember` charges nothing.
+    // The quota only fits the layers to the keys exactly: `remember` charges nothing.
     let quota = Quota::per_hour((LAYERS * PER_LAYER) as f64, 1.0).ok();
     let config = Config::builder().false_positive_rate(RATE).default_quota(quota);
     let engine = Engine::new(config.build().unwrap());
     let alice = engine.intern("alice", 0);
     let peer = AtomicBloomFilter::with_false_pos(RATE).expected_items((LAYERS * PER_LAYER) as usize);
-    let time_of = |key| key / PER_LAYER * engine.config().layer_period_ms();
+    let time_of = |key| (1 + key / PER_LAYER) * engine.config().layer_period_ms();
+    // An earlier period shows how many keys come. It has expired when the measurement begins.
+    (0..PER_LAYER).for_each(|key| _ = engine.remember(&alice, key, 0));
     for key in 0..LAYERS * PER_LAYER {
         assert_eq!(engine.remember(&alice, key, time_of(key)), Decision::Known);
         peer.insert_hash(xxh3(key));

@@ -23,22 +23,26 @@ import org.apache.commons.collections4.bloomfilter.SimpleBloomFilter;
 /** Looks up an ID in the newest of four full layers, as a long-lived client's request does. */
 final class KnownId {
     private static final long PERIOD_MS = 3_600_000 / LAYERS;
-    private static final long NOW_MS = (LAYERS - 1) * PERIOD_MS;
+    private static final long NOW_MS = LAYERS * PERIOD_MS;
 
     private KnownId() {}
 
     static void measure() {
         long[] newest = Turns.shuffled((LAYERS - 1) * PER_LAYER, PER_LAYER, new SplittableRandom(1));
-        // The quota only sets the size of the layers: `remember` charges nothing.
+        // The quota only fits the layers to the IDs exactly: `remember` charges nothing.
         Tollgate gate = Tollgate.create(TollgateConfig.builder()
                 .layers(LAYERS)
                 .falsePositiveRate(FALSE_POSITIVE_RATE)
                 .defaultQuota(LAYERS * PER_LAYER, 1.0)
                 .build());
         Principal alice = gate.intern("alice", 0);
+        // An earlier period shows how many IDs come. It has expired when the measurement begins.
+        for (int id = 0; id < PER_LAYER; id++) {
+            gate.remember(alice, id, 0);
+        }
         Commons commons = new Commons();
         for (int id = 0; id < LAYERS * PER_LAYER; id++) {
-            gate.remember(alice, id, id / PER_LAYER * PERIOD_MS);
+            gate.remember(alice, id, (1 + id / PER_LAYER) * PERIOD_MS);
             commons.add(LAYERS - 1 - id / PER_LAYER, id);
         }
         TollgateStats before = gate.stats(alice, NOW_MS);
