@@ -158,6 +158,25 @@ fn an_expired_layer_goes_back_in_steps_while_the_process_does_not_grow() {
 }
 
 #[test]
+fn lookups_give_an_expired_layer_back_in_steps() {
+    let _alone = ALONE.lock().unwrap();
+    let [host, _] = Host::both(40 * MIB);
+    let Host::Filter(filter, _, period) = &host else { unreachable!() };
+    let before = resident_bytes();
+    host.insert(0..60_000, 0);
+    let mut held = resident_bytes() - before;
+    assert!(held > 35 * MIB, "{held}");
+    period.store(4, Relaxed);
+    for key in 0..25 {
+        assert!(!filter.contains(key));
+        let freed = held - (resident_bytes() - before);
+        assert!(freed <= 4 * MIB, "one call has freed {freed} bytes");
+        held -= freed;
+    }
+    assert!(held < MIB, "{held}");
+}
+
+#[test]
 fn a_restore_touches_no_page_that_stays_empty() {
     let _alone = ALONE.lock().unwrap();
     for host in Host::both(64 * MIB) {

@@ -460,12 +460,14 @@ fn a_refusal_in_a_full_limiter_sweeps_only_for_the_time_since_the_last_one() {
 }
 
 #[test]
-fn a_lookup_in_a_filter_only_loads_even_if_a_sweep_is_due() {
+fn a_lookup_in_a_filter_only_loads_unless_it_frees_a_layer() {
     let filter = LayeredBloomFilter::new(1_000, Duration::from_millis(HOUR), 0.001).unwrap();
     (0..1_000).for_each(|key| _ = filter.insert_at(Key::Integer(key), || 0));
-    for (now_ms, is_live, loads) in [(0, true, 1), (HOUR, true, 1), (3 * HOUR, false, 2)] {
-        assert_eq!(steps_of(|| assert_eq!(filter.contains_at(Key::Integer(999), || now_ms), is_live)), loads);
-    }
+    let steps_at =
+        |now_ms, is_live| steps_of(|| assert_eq!(filter.contains_at(Key::Integer(999), || now_ms), is_live));
+    assert_eq!([steps_at(0, true), steps_at(HOUR, true)], [1, 1]);
+    // The first lookup after the expiry loads three times, closes the claims, and tries one swap.
+    assert_eq!([steps_at(3 * HOUR, false), steps_at(3 * HOUR, false)], [5, 1]);
 }
 
 /// The lookup is stopped for two windows while it reads the clock. Meanwhile the key is inserted
