@@ -157,8 +157,7 @@ impl Caller {
                 0 => {
                     tollgate_config_free(self.config);
                     self.config = tollgate_config_new();
-                    // The default, 64 MiB for 10,000 principals, would be slow to make again and
-                    // again.
+                    // The default of 10,000 principals would be slow to make again and again.
                     assert_eq!(tollgate_config_set_max_memory_bytes(self.config, 1 << 20), OK);
                     assert_eq!(tollgate_config_set_max_principals(self.config, 50), OK);
                 }

@@ -172,7 +172,7 @@ pub unsafe extern "C" fn tollgate_config_set_max_principals(
     unsafe { set(config, |builder| builder.max_principals(max_principals)) }
 }
 
-/// Sets how many bytes of memory the engine may use. Default: 67,108,864. When they are used up,
+/// Sets how many bytes of memory the engine may use. Default: no limit. When they are used up,
 /// the oldest layers of the largest principals are dropped early.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_config_set_max_memory_bytes(

@@ -64,13 +64,13 @@ int main(void) {
     CHECK(getrlimit(RLIMIT_AS, &before) == 0);
     a_filter_forgets_old_keys_if_the_system_has_no_memory(before);
 
-    /* Each of these principals starts with a layer of a mebibyte. */
-    CHECK(tollgate_config_set_default_quota(config, 1e9, 1, NULL, 0) == TOLLGATE_STATUS_OK);
+    /* Each of these principals takes over a mebibyte. */
+    CHECK(tollgate_config_set_false_positive_rate(config, 1e-6) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
     for (char name = 'a'; name <= 'z'; name++) {
         tollgate_principal_free(alice);
         tollgate_intern(engine, &name, 1, 0, &alice);
-        for (uint64_t key = 0; key < 100; key++) {
+        for (uint64_t key = 0; key < 100000; key++) {
             tollgate_track(engine, alice, key, 0);
         }
     }

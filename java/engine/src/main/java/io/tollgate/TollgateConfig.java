@@ -196,7 +196,7 @@ public final class TollgateConfig {
 
         /**
          * Sets the most memory that the engine uses, in bytes. When it is full, the largest
-         * principals lose their oldest layers early. Default: 64 MiB.
+         * principals lose their oldest layers early. Default: no limit.
          */
         public Builder maxMemoryBytes(long bytes) {
             maxMemoryBytes = bytes;

@@ -41,15 +41,20 @@ class NoMemoryTest {
     public static void main(String[] arguments) throws Exception {
         Path file = Path.of(arguments[0]);
         TollgateConfig config = TollgateConfig.builder()
-                .defaultQuota(1e9, 1)
+                .falsePositiveRate(1e-6)
                 .maxMemoryBytes(1 << 30)
                 .build();
         Tollgate gate = Tollgate.create(config);
         Principal last = null;
+        long[] keys = new long[1_000];
+        long[] decisions = new long[keys.length];
         for (int i = 0; i < PRINCIPALS; i++) {
             last = gate.intern("tenant-" + i, 0);
-            for (long key = 0; key < 100; key++) {
-                gate.track(last, key, 0);
+            for (long first = 0; first < 1_000_000; first += keys.length) {
+                for (int place = 0; place < keys.length; place++) {
+                    keys[place] = first + place;
+                }
+                gate.trackMany(last, keys, 0, decisions);
             }
         }
 

@@ -30,11 +30,9 @@ class TollgateConfigTest {
                 refused(b -> b.falsePositiveRate(Double.NaN), "false_positive_rate = NaN: must be 0.000001 to 0.5"),
                 refused(b -> b.maxThrottleMs(0), "max_throttle_ms = 0: must be 1 to 86400000 (milliseconds)"),
                 refused(b -> b.maxThrottleMs(-7), "max_throttle_ms = -7: must be 1 to 86400000 (milliseconds)"),
+                refused(b -> b.maxPrincipals(0), "max_principals = 0: must be 1 to 1000000"),
                 refused(
-                        b -> b.maxPrincipals(0),
-                        "max_principals = 0: must be 1 to 104857 (under max_memory_bytes = 67108864)"),
-                refused(
-                        b -> b.maxPrincipals(-3),
+                        b -> b.maxPrincipals(-3).maxMemoryBytes(64 << 20),
                         "max_principals = -3: must be 1 to 104857 (under max_memory_bytes = 67108864)"),
                 refused(b -> b.maxMemoryBytes(1), "max_memory_bytes = 1: must be 1048576 to 1099511627776 (bytes)"),
                 refused(
