@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <sys/wait.h>
 #include <tollgate.h>
 #include <unistd.h>
 
@@ -53,6 +54,50 @@ static void a_filter_forgets_old_keys_if_the_system_has_no_memory(struct rlimit 
     tollgate_bloom_filter_free(seen);
 }
 
+/* The engine has no limit of its own, and gets 8 MiB. It runs in a child, because the allocator
+ * keeps what is freed. */
+static void an_engine_goes_on_if_the_system_has_no_memory(struct rlimit before, uint64_t key_limit, int names) {
+    const uint64_t keys = 4000000;
+    int status = 0;
+    const pid_t child = fork();
+    if (child != 0) {
+        CHECK(child > 0 && waitpid(child, &status, 0) == child && status == 0);
+        return;
+    }
+    tollgate_config *config = tollgate_config_new();
+    tollgate_engine *engine = NULL;
+    tollgate_principal *principal = NULL;
+    tollgate_totals totals;
+    uint64_t last = 0, forgotten = 0;
+    CHECK(tollgate_config_set_max_principals(config, 100000) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_set_default_key_limit(engine, key_limit, 0) == TOLLGATE_STATUS_OK);
+    limit_the_memory(before, 8);
+    for (int number = 0; number < names; number++) {
+        char name[16];
+        tollgate_principal_free(principal);
+        tollgate_intern(engine, name, (size_t)sprintf(name, "%d", number), 0, &principal);
+        for (uint64_t key = 0; key < keys / (uint64_t)names; key++) {
+            last = tollgate_track(engine, principal, key, 0);
+            if (key_limit == TOLLGATE_NO_KEY_LIMIT && key >= 100000) {
+                forgotten += !tollgate_contains(engine, principal, key - 100000, 0);
+            }
+        }
+    }
+    CHECK(tollgate_read_totals(engine, 0, &totals) == TOLLGATE_STATUS_OK);
+    if (names > 1) {
+        CHECK(totals.overflow_interns > 0);
+    } else if (key_limit == TOLLGATE_NO_KEY_LIMIT) {
+        CHECK(totals.evicted_layers > 0 && tollgate_contains(engine, principal, keys - 1, 0));
+        /* A false positive is recorded nowhere, so it goes with the layer that has caused it. */
+        CHECK(totals.stats.known < keys / 500 && forgotten <= totals.stats.known);
+    } else {
+        CHECK(tollgate_decision_kind(last) == TOLLGATE_KIND_THROTTLED && tollgate_contains(engine, principal, 0, 0));
+        CHECK(tollgate_refusal(engine, principal, NULL, keys, 0) == TOLLGATE_REASON_MEMORY);
+    }
+    _exit(0);
+}
+
 int main(void) {
     char error[160] = "";
     tollgate_config *config = tollgate_config_new();
@@ -62,6 +107,9 @@ int main(void) {
     struct rlimit before;
     /* First, because the allocator keeps what the other tests have freed. */
     CHECK(getrlimit(RLIMIT_AS, &before) == 0);
+    an_engine_goes_on_if_the_system_has_no_memory(before, TOLLGATE_NO_KEY_LIMIT, 1);
+    an_engine_goes_on_if_the_system_has_no_memory(before, TOLLGATE_NO_KEY_LIMIT, 100000);
+    an_engine_goes_on_if_the_system_has_no_memory(before, 100000000, 1);
     a_filter_forgets_old_keys_if_the_system_has_no_memory(before);
 
     /* Each of these principals takes over a mebibyte. */
