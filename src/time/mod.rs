@@ -155,9 +155,10 @@ impl EngineTime {
             // the old lead, it would add the step of a returning clock once more.
             earlier_ms = self.latest_ms.fetch_max(after.latest_ms, Release);
         }
-        // Of the threads that race with a leap, only the first moves the time that far.
-        let is_leap = earlier_ms > 0 && after.latest_ms.saturating_sub(earlier_ms) > self.max_pause_ms;
-        if after.has_jumped || is_leap {
+        // Of the threads that race with a leap, only the first moves the time that far. That one
+        // counts it, also if it is a clock's return that another thread has noticed.
+        let is_leap_from = |ms: u64| ms > 0 && after.latest_ms.saturating_sub(ms) > self.max_pause_ms;
+        if is_leap_from(earlier_ms) || after.has_jumped && !is_leap_from(before.latest_ms) {
             self.jumps.fetch_add(1, Relaxed);
         }
         earlier_ms.max(after.latest_ms)
