@@ -7,7 +7,7 @@ use std::os::raw::c_char;
 
 /// The version of the ABI that this header describes. It ends the library's soname. A release that
 /// breaks compiled programs raises it.
-pub const TOLLGATE_ABI_VERSION: u32 = 3;
+pub const TOLLGATE_ABI_VERSION: u32 = 4;
 
 /// The result of a call that can fail. Numbers are never reused.
 #[repr(i32)]

@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 4.4)
 project(consumer CXX)
 
-find_package(Tollgate 0.2 CONFIG REQUIRED)
+find_package(Tollgate 0.3 CONFIG REQUIRED)
 set(CMAKE_CXX_STANDARD 17)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 
