@@ -206,8 +206,13 @@ impl Engine {
 
     /// Returns whether [`track`](Self::track) would answer Known. Changes nothing. Wait-free on
     /// most processors: see [Progress](crate::engine_guide#progress).
+    ///
+    /// At a time above [`MAX_TIME_MS`](Self::MAX_TIME_MS), no key is known.
     #[must_use]
     pub fn contains(&self, principal: &Principal, key: u64, now_ms: u64) -> bool {
+        if now_ms > Self::MAX_TIME_MS {
+            return false;
+        }
         let window = self.window(self.time.at(now_ms));
         self.with_handle(principal, |id| self.view(id, |view| view.contains(self.hashed(key), window)))
             == Some(true)

@@ -233,7 +233,8 @@ pub unsafe extern "C" fn tollgate_refusal(
     unsafe { ask(engine, principal, tollgate_reason::None, reason) }
 }
 
-/// Returns true if the ID is known, and false for NULL. Changes nothing.
+/// Returns true if the ID is known. Returns false for NULL, and at a time above
+/// TOLLGATE_MAX_TIME_MS. Changes nothing.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_contains(
     engine: *const tollgate_engine,

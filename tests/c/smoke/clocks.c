@@ -82,6 +82,8 @@ static int a_time_out_of_range_is_an_error(uint64_t bad) {
 
     CHECK(kind(tollgate_track(engine, alice, 2, bad)) == TOLLGATE_KIND_THROTTLED);
     CHECK(tollgate_refusal(engine, alice, NULL, 2, bad) == TOLLGATE_REASON_TIME);
+    CHECK(!tollgate_contains(engine, alice, 1, bad));
+    CHECK(kind(tollgate_touch(engine, alice, 1, bad)) == TOLLGATE_KIND_NEW);
     CHECK(kind(tollgate_remember(engine, alice, 2, bad)) == TOLLGATE_KIND_THROTTLED);
     CHECK(tollgate_track_many(engine, alice, keys, 2, bad, keys) == TOLLGATE_STATUS_OK);
     CHECK(kind(keys[0]) == TOLLGATE_KIND_THROTTLED && kind(keys[1]) == TOLLGATE_KIND_THROTTLED);

@@ -103,6 +103,9 @@ fn a_time_that_the_engine_cannot_use_is_an_error() {
                 assert!(matches!(decision, Decision::Throttled { .. }), "{decision:?}");
             }
             assert_eq!(engine.refusal(alice, None, 7, wrong), Some(Refusal::Time));
+            assert!(!engine.contains(alice, 7, wrong));
+            assert_eq!(engine.touch(alice, 7, wrong), Touch::New);
+            assert_ne!(engine.remember(alice, 7, wrong), Decision::Known);
             assert_eq!(engine.set_quota("alice", None, wrong).unwrap_err().field, "now_ms");
             assert!(matches!(engine.track(alice, 7, 0), Decision::Admitted | Decision::Known));
         }
