@@ -1,5 +1,7 @@
 //! What the engine answers about a key.
 
+use std::fmt;
+
 /// The answer of [`Engine::track`](crate::Engine::track).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
@@ -43,3 +45,27 @@ pub enum Touch {
     /// The key is new. Nothing changed.
     New,
 }
+
+/// Why [`Engine::forget`](crate::Engine::forget) has failed. If the key was active, it still is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum ForgetError {
+    /// The principal has no key limit. So its keys go into Bloom filters, which cannot remove one.
+    NoKeyLimit,
+    /// The key came before the principal's key limit, and stays in a Bloom filter until it expires.
+    InBloomFilter,
+    /// The call's time is above [`Engine::MAX_TIME_MS`](crate::Engine::MAX_TIME_MS).
+    Time,
+}
+
+impl fmt::Display for ForgetError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::NoKeyLimit => "forget needs a key limit: set one before the principal's first key",
+            Self::InBloomFilter => "the key came before the key limit, and stays until it expires",
+            Self::Time => "the time is negative, or is not in milliseconds",
+        })
+    }
+}
+
+impl std::error::Error for ForgetError {}

@@ -76,7 +76,7 @@ pub mod ffi;
 mod jni;
 
 pub use config::{Config, ConfigBuilder};
-pub use decision::{Decision, Refusal, Touch};
+pub use decision::{Decision, ForgetError, Refusal, Touch};
 pub use engine::{Engine, FilterSize, Pinned, Principal};
 pub use error::ConfigError;
 pub use filter::{LayeredBloomFilter, LayeredBloomFilterBuilder};

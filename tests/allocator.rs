@@ -88,7 +88,7 @@ fn a_stalled_reader_keeps_only_what_it_has_loaded() {
         let _stalled = engine.pin(alice, 0);
         let before = allocated();
         for key in 0..200_000 {
-            assert!(engine.forget(alice, key, 0));
+            assert!(engine.forget(alice, key, 0).unwrap());
             assert_eq!(engine.track(alice, keys + key, 0), Decision::Admitted);
         }
         let kept = allocated().saturating_sub(before);
@@ -113,7 +113,7 @@ fn neither_a_login_nor_a_sweep_does_more_for_each_key_of_a_larger_tenant() {
         let keys = (0..).take_while(|&key| engine.track(alice, key, 0) == Decision::Admitted).count() as u64;
         let period = engine.config().layer_period_ms();
         let login = |key| {
-            assert!(engine.forget(alice, key, period));
+            assert!(engine.forget(alice, key, period).unwrap());
             bytes_allocated_by(|| assert_eq!(engine.track(alice, keys + key, period), Decision::Admitted))
         };
         let largest_login = (0..keys / 10).map(login).max().unwrap();

@@ -114,7 +114,7 @@ fn a_slow_key_against_a_sweep() {
 fn a_key_whose_end_was_seen_is_not_known() {
     explore(2, || {
         let is_revived = |model: &Model| !model.0.contains(&model.1, 3, 0) && model.track(3) == Known;
-        let answers = race(&model(Some(20)), [|model| model.0.forget(&model.1, 3, 0), is_revived]);
+        let answers = race(&model(Some(20)), [|model| model.0.forget(&model.1, 3, 0).unwrap(), is_revived]);
         assert_eq!(answers, [true, false]);
     });
 }
@@ -124,7 +124,10 @@ fn a_key_whose_end_was_seen_is_not_known() {
 fn a_key_is_not_refused_beside_its_own_end() {
     explore(2, || {
         let passes = |model: &Model| matches!(model.track(3), Known | Admitted);
-        assert_eq!(race(&model(Some(3)), [passes, |model| model.0.forget(&model.1, 3, 0)]), [true, true]);
+        assert_eq!(
+            race(&model(Some(3)), [passes, |model| model.0.forget(&model.1, 3, 0).unwrap()]),
+            [true, true]
+        );
     });
 }
 
@@ -161,7 +164,7 @@ fn renewed_keys_against_an_end() {
             _ = model.0.touch(&model.1, 1, 0);
             is_known
         };
-        assert_eq!(race(&model, [renew, |model| model.0.forget(&model.1, 1, 0)]), [true; 2]);
+        assert_eq!(race(&model, [renew, |model| model.0.forget(&model.1, 1, 0).unwrap()]), [true; 2]);
         assert_eq!(renewed(&model), ([false, true, true], 2));
     });
 }
@@ -208,7 +211,7 @@ fn a_key_is_not_refused_beside_its_end_in_a_later_value() {
         let passes = |model: &Model| model.0.refusal(&model.1, None, 3, 0).is_none();
         let swap_and_forget = |model: &Model| {
             model.swap();
-            model.0.forget(&model.1, 3, 0)
+            model.0.forget(&model.1, 3, 0).unwrap()
         };
         assert_eq!(race(&model(Some(3)), [swap_and_forget, passes]), [true, true]);
     });

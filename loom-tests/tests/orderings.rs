@@ -203,8 +203,10 @@ fn a_re_record_against_a_rebuild() {
 fn an_end_against_a_rebuild() {
     explore(2, || {
         let model = model_with_table(Limiter::TokenBucket, 1..7);
-        let answers =
-            race(&model, [|model| model.0.forget(&model.1, 5, 0), |model| model.track(9, 0) == Admitted]);
+        let answers = race(
+            &model,
+            [|model| model.0.forget(&model.1, 5, 0).unwrap(), |model| model.track(9, 0) == Admitted],
+        );
         assert_eq!(answers, [true, true]);
         assert!(!model.contains(5, 0) && model.contains(9, 0));
     });
@@ -216,7 +218,7 @@ fn a_late_write_revives_no_id_that_has_ended() {
     explore(2, || {
         let model = model_with_table(Limiter::Windowed, 1..4);
         let forget = |model: &Model| {
-            let has_ended = model.0.forget(&model.1, 7, 0);
+            let has_ended = model.0.forget(&model.1, 7, 0).unwrap();
             // The next value no longer names the end.
             assert_eq!(model.track(8, 0), Admitted);
             has_ended

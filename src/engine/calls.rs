@@ -5,7 +5,7 @@
 use super::keys::EXACT_SET_CAPACITY;
 use super::principal::{Operation, PrincipalValue, State};
 use super::{Engine, Principal};
-use crate::decision::{Decision, Refusal, Touch};
+use crate::decision::{Decision, ForgetError, Refusal, Touch};
 use crate::quota::SourceCount;
 use crate::ring::{HashedKey, key_of};
 
@@ -118,9 +118,12 @@ impl Engine {
     /// Removes an active key, such as a session at its logout. The key stops counting towards the
     /// key limit at once. The quota gets no token back.
     ///
-    /// Returns `false` if it did nothing: the key is not active, or the principal has no key limit.
-    /// Without a limit, keys go into Bloom filters, which can't forget one key. Those that are
-    /// there when a limit comes stay until they expire.
+    /// Returns whether the key was active.
+    ///
+    /// # Errors
+    /// Returns an error if the principal has no key limit, because its keys then go into Bloom
+    /// filters, which can't forget one key. A key that is there when a limit comes gives an error
+    /// until it expires. A time above [`MAX_TIME_MS`](Self::MAX_TIME_MS) is an error, too.
     ///
     /// # Examples
     /// ```
@@ -129,18 +132,27 @@ impl Engine {
     /// let engine = Engine::new(Config::builder().default_key_limit(Some(1)).build()?);
     /// let alice = engine.intern("alice", 0);
     /// assert_eq!(engine.track(&alice, 7, 0), Decision::Admitted);
-    /// assert!(engine.forget(&alice, 7, 0));
+    /// assert!(engine.forget(&alice, 7, 0)?);
     /// assert_eq!(engine.track(&alice, 8, 0), Decision::Admitted);
-    /// # Ok::<(), tollgate::ConfigError>(())
+    /// # Ok::<(), Box<dyn std::error::Error>>(())
     /// ```
-    pub fn forget(&self, principal: &Principal, key: u64, now_ms: u64) -> bool {
+    pub fn forget(&self, principal: &Principal, key: u64, now_ms: u64) -> Result<bool, ForgetError> {
+        if now_ms > Self::MAX_TIME_MS {
+            return Err(ForgetError::Time);
+        }
         let load_current = |id| {
             let slot = self.registry.slot(id)?;
             let loaded = slot.load();
             (loaded.as_deref()?.id() == id).then_some((id, slot, loaded))
         };
         let load = || self.with_handle(principal, load_current);
-        self.end(load, self.hashed(key), now_ms)
+        match self.end(load, self.hashed(key), now_ms) {
+            Some(result) => result,
+            // A principal without a place has no keys. It fails alike, so that the error does not
+            // depend on when a sweep ran.
+            None if self.key_limit(principal).is_none() => Err(ForgetError::NoKeyLimit),
+            None => Ok(false),
+        }
     }
 
     /// Returns why [`track`](Self::track) would refuse a key. With a `source`, it answers for

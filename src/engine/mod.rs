@@ -169,8 +169,9 @@ impl Engine {
     /// The highest time that a call may pass, in milliseconds: 4,459 years.
     ///
     /// A higher time is a negative number that was cast, or is in another unit. A call that decides
-    /// refuses its key for [`Refusal::Time`](crate::Refusal::Time), and `set_quota` and
-    /// `set_key_limit` return an error. Any other call uses the engine's latest time.
+    /// refuses its key for [`Refusal::Time`](crate::Refusal::Time), and no call finds a key known.
+    /// `forget`, `set_quota` and `set_key_limit` return an error. Any other call uses the engine's
+    /// latest time.
     pub const MAX_TIME_MS: u64 = MAX_REAL_MS;
 
     /// Creates an empty engine.

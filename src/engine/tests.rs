@@ -249,8 +249,10 @@ fn a_known_key_is_wait_free() {
             let mut steps = 0..100;
             STEP.set(Some(Box::new(move || {
                 assert!(steps.next().is_some(), "a call has begun again");
-                let change =
-                    || shared.forget(&same, keys, 0) || shared.track(&same, keys, 0) == Decision::Admitted;
+                let change = || {
+                    shared.forget(&same, keys, 0).unwrap()
+                        || shared.track(&same, keys, 0) == Decision::Admitted
+                };
                 assert!(thread::scope(|scope| scope.spawn(change).join().unwrap()));
             })));
             assert_eq!(engine.track(&engine.intern("alice", 0), key, 0), Decision::Known);
@@ -290,7 +292,8 @@ fn a_stopped_logout_or_login_leaves_the_limit_exact() {
 /// the table's page that holds it.
 #[test]
 fn a_call_that_is_stopped_finds_a_key_that_was_always_active() {
-    for call in [Engine::contains, Engine::forget] {
+    let forget = |engine: &Engine, principal: &_, key, now_ms| engine.forget(principal, key, now_ms).unwrap();
+    for call in [Engine::contains, forget] {
         let stops_at = |&stop: &u32| {
             let config = Config::builder().seed(7).monotonic_clock(true).default_key_limit(Some(100));
             let engine = Arc::new(Engine::new(config.build().unwrap()));
@@ -380,7 +383,7 @@ fn no_new_key_renewal_or_end_takes_a_swap() {
         for period in 1..=12 {
             let now = period * engine.config().layer_period_ms();
             let calls = || {
-                assert!(engine.forget(alice, period - 1, now));
+                assert!(engine.forget(alice, period - 1, now).unwrap());
                 (period..period + keys - 1)
                     .for_each(|key| assert_eq!(engine.track(alice, key, now), Decision::Known));
                 assert_eq!(engine.track(alice, period + keys - 1, now), Decision::Admitted);

@@ -4,7 +4,7 @@ use super::boundary::{borrow, borrow_slice, call_or, catch_panic, drop_raw};
 use super::config::tollgate_config;
 use super::packed::{KIND_FAULT, tollgate_kind};
 use super::status::{attempt, tollgate_status};
-use crate::{Engine, Principal, Refusal};
+use crate::{Engine, ForgetError, Principal, Refusal};
 use std::os::raw::{c_char, c_void};
 
 /// The highest time that an engine can use, in milliseconds: 4,459 years. A call that decides
@@ -189,20 +189,43 @@ pub unsafe extern "C" fn tollgate_remember(
     }
 }
 
+/// The answer of tollgate_forget.
+#[repr(C)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct tollgate_removal {
+    /// TOLLGATE_STATUS_OK if the key is not active now. Otherwise nothing has changed.
+    pub status: tollgate_status,
+    /// Whether the call has removed the key. It is false if the key was not active.
+    pub is_removed: bool,
+}
+
 /// Ends an active key, such as a session at its logout. Its place under the key limit is free at
 /// once. The quota gets no token back.
 ///
-/// Returns false if it did nothing: for NULL, a key that is not active, or a principal without a
-/// key limit. Its keys go into Bloom filters, and stay there until they expire.
+/// Without a key limit, keys go into Bloom filters, and stay there until they expire. The status is
+/// then TOLLGATE_STATUS_NO_KEY_LIMIT, also for such a key after a limit has come.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_forget(
     engine: *const tollgate_engine,
     principal: *const tollgate_principal,
     key: u64,
     now_ms: u64,
-) -> bool {
+) -> tollgate_removal {
+    let mut is_removed = false;
+    let forget = |engine: &tollgate_engine| {
+        // SAFETY: NULL or live, by the caller's promise.
+        let Some(principal) = (unsafe { borrow(principal) }) else { return tollgate_status::NullPointer };
+        let result = engine.0.forget(&principal.0, key, now_ms);
+        is_removed = result == Ok(true);
+        match result {
+            Ok(_) => tollgate_status::Ok,
+            Err(ForgetError::NoKeyLimit | ForgetError::InBloomFilter) => tollgate_status::NoKeyLimit,
+            Err(ForgetError::Time) => tollgate_status::OutOfRange,
+        }
+    };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { ask(engine, principal, false, |engine, principal| engine.forget(principal, key, now_ms)) }
+    let status = unsafe { attempt(engine, forget) };
+    tollgate_removal { status, is_removed }
 }
 
 /// Returns why tollgate_track would refuse a key. With a `source` that is not NULL, it answers for

@@ -30,6 +30,9 @@ pub enum tollgate_status {
     /// The bytes are no snapshot, or a snapshot that is cut or damaged. The error text says which.
     /// Start with an empty engine.
     Damaged = 8,
+    /// tollgate_forget cannot remove the key: its principal has no key limit, or had none when the
+    /// key came. If the key was active, it still is.
+    NoKeyLimit = 9,
 }
 
 impl From<InputError> for tollgate_status {
@@ -128,6 +131,7 @@ pub extern "C" fn tollgate_status_text(status: i32) -> *const c_char {
             6 => c"an internal error of the library",
             7 => c"a file could not be read or written",
             8 => c"not a snapshot, or a damaged one: start empty",
+            9 => c"forget needs a key limit that was set before the key came",
             _ => c"unknown status",
         }
         .as_ptr()

@@ -10,9 +10,9 @@
 //! setting is rejected, and the error shows the number that Java passed. A result that is too large
 //! for its Java type saturates.
 
-use crate::ConfigError;
 use crate::ffi::boundary::{self as ffi, catch_panic};
 use crate::rate::Charge;
+use crate::{ConfigError, ForgetError};
 use jni::errors::{Error, ErrorPolicy};
 use jni::strings::JNIString;
 use jni::sys::jlong;
@@ -37,6 +37,8 @@ pub(super) enum JavaException {
     IllegalArgument(String),
     /// The engine has reached one of its limits. Throws `IllegalStateException`.
     Full(String),
+    /// The engine cannot remove a key. Throws `IllegalStateException`.
+    Forget(ForgetError),
     /// The object, of the named Java class, has just been closed. Throws `IllegalStateException`.
     Closed(&'static str),
     /// Native memory or the Java heap cannot hold a snapshot or a key. Throws `OutOfMemoryError`.
@@ -51,6 +53,7 @@ impl fmt::Display for JavaException {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Closed(class) => write!(f, "this {class} is closed"),
+            Self::Forget(error) => error.fmt(f),
             Self::IllegalArgument(text)
             | Self::Full(text)
             | Self::OutOfMemory(text)
@@ -85,7 +88,9 @@ impl Throw {
         }
         let name = match exception {
             JavaException::IllegalArgument(_) => jni_str!("java/lang/IllegalArgumentException"),
-            JavaException::Full(_) | JavaException::Closed(_) => jni_str!("java/lang/IllegalStateException"),
+            JavaException::Full(_) | JavaException::Forget(_) | JavaException::Closed(_) => {
+                jni_str!("java/lang/IllegalStateException")
+            }
             JavaException::OutOfMemory(_) => jni_str!("java/lang/OutOfMemoryError"),
             JavaException::Io(_) => jni_str!("java/io/IOException"),
             JavaException::Internal(_) => jni_str!("io/tollgate/TollgateNativeException"),

@@ -1,8 +1,8 @@
 //! The native methods of `io.tollgate.NativeEngine` for the engine, its principals and single keys.
 
 use super::boundary::{
-    FAULT, Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, to_jlong, to_time_ms,
-    try_borrow_handle,
+    FAULT, JavaException, Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, to_jlong,
+    to_time_ms, try_borrow_handle,
 };
 use super::closable::{Closable, engine_into_handle, if_open, open};
 use super::key::KeyBuffer;
@@ -150,7 +150,8 @@ extern "system" fn Java_io_tollgate_NativeEngine_forget<'frame>(
     call_lazy_env(&mut env, |env| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
-        Ok(ask(env, &principal, id, |principal| engine.forget(principal, key as u64, to_time_ms(now_ms))))
+        ask(env, &principal, id, |principal| engine.forget(principal, key as u64, to_time_ms(now_ms)))
+            .map_err(JavaException::Forget)
     })
 }
 

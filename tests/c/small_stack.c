@@ -182,7 +182,7 @@ static void fill_a_table(const tollgate_config *config) {
         SUCCEEDS(tollgate_track_many(engine, carol, keys, KEYS, now, decisions));
         SUCCEEDS(tollgate_read_refused_for_memory(engine, &refused));
     }
-    CHECK(tollgate_forget(engine, carol, 100, now));
+    CHECK(tollgate_forget(engine, carol, 100, now).is_removed);
     restarts(config, engine, now);
     tollgate_principal_free(carol);
     tollgate_principal_free(dave);

@@ -154,11 +154,13 @@ void key_limits_hold_from_the_next_call() {
     CHECK(engine.try_set_key_limit("bob", tollgate::no_key_limit, 0ms).ok() && track("b").admitted());
     CHECK(must(engine.try_key_limit(bob)) == tollgate::no_key_limit);
     CHECK(engine.has_own_key_limit(bob) && !engine.has_own_quota(bob));
+    CHECK(engine.try_forget(bob, engine.key_of("b"), 0ms).status() == tollgate::Status::NoKeyLimit);
     CHECK(engine.try_clear_key_limit("bob", 0ms).ok() && track("c").throttled() && track("b").known());
     CHECK(engine.try_set_default_key_limit(3, 0ms).ok() && track("c").admitted() && track("d").throttled());
     CHECK(must(engine.try_key_limit(bob)) == 3);
     CHECK(engine.refusal(bob, std::nullopt, 7, 0ms) == tollgate::Refusal::KeyLimit);
-    CHECK(engine.forget(bob, engine.key_of("a"), 0ms) && !engine.refusal(bob, std::uint64_t{9}, 7, 0ms));
+    CHECK(must(engine.try_forget(bob, engine.key_of("a"), 0ms)) && !must(engine.try_forget(bob, 7, 0ms)));
+    CHECK(!engine.refusal(bob, std::uint64_t{9}, 7, 0ms));
     CHECK(must(engine.try_refused_for_memory()) == 0);
 #if TOLLGATE_HAS_EXCEPTIONS
     CHECK(engine.refused_for_memory() == 0);
@@ -166,7 +168,7 @@ void key_limits_hold_from_the_next_call() {
     engine.set_default_key_limit(6, 0ms);
     CHECK(engine.key_limit(bob) == 5);
     engine.clear_key_limit("bob", 0ms);
-    CHECK(engine.key_limit(bob) == 6);
+    CHECK(engine.key_limit(bob) == 6 && engine.forget(bob, engine.key_of("c"), 0ms));
 #endif
 }
 

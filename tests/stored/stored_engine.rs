@@ -104,6 +104,6 @@ fn a_table_of_version_5_stays_at_its_key_limit() {
     let alice = &engine.intern("alice", 2_000);
     assert!(engine.contains(alice, 1_001, 2_000));
     assert_eq!(engine.refusal(alice, None, 500, 2_000), Some(tollgate::Refusal::KeyLimit));
-    assert!(engine.forget(alice, 1, 2_000));
+    assert!(engine.forget(alice, 1, 2_000).unwrap());
     assert_eq!(engine.track(alice, 500, 2_000), Decision::Admitted);
 }

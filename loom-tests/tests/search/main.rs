@@ -94,7 +94,7 @@ impl Host {
             Step::Track(key) => answer_of(engine.track(id, key, now_ms)),
             Step::Touch(key) => Answer::Is(engine.touch(id, key, now_ms) == Touch::Known),
             Step::Remember(key) => answer_of(engine.remember(id, key, now_ms)),
-            Step::Forget(key) => Answer::Is(engine.forget(id, key, now_ms)),
+            Step::Forget(key) => Answer::Is(engine.forget(id, key, now_ms) == Ok(true)),
             Step::Contains(key) => Answer::Is(engine.contains(id, key, now_ms)),
             Step::IsRefused(key) => Answer::Is(engine.refusal(id, None, key, now_ms).is_some()),
             Step::MustWait => Answer::Is(engine.wait_ms(id, 0, now_ms) > 0),

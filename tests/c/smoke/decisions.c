@@ -121,7 +121,8 @@ static int nulls(tollgate_engine *engine) {
     CHECK(kind(tollgate_remember(NULL, id, 2, 3)) == TOLLGATE_KIND_FAULT);
     CHECK(kind(tollgate_remember(engine, NULL, 2, 3)) == TOLLGATE_KIND_FAULT);
     CHECK(!tollgate_contains(NULL, id, 2, 3) && !tollgate_contains(engine, NULL, 2, 3));
-    CHECK(!tollgate_forget(engine, NULL, 2, 3) && tollgate_refusal(engine, NULL, NULL, 2, 3) == TOLLGATE_REASON_NONE);
+    CHECK(tollgate_forget(engine, NULL, 2, 3).status == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_refusal(engine, NULL, NULL, 2, 3) == TOLLGATE_REASON_NONE);
     CHECK(tollgate_engine_new(NULL, &engine, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_set_quota(NULL, NAME("x"), 1, 1, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_set_unlimited(NULL, NAME("x"), 0) == TOLLGATE_STATUS_NULL_POINTER);
@@ -163,6 +164,7 @@ static int key_limits(void) {
     CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == UINT64_MAX);
     CHECK(!tollgate_has_own_quota(NULL, alice) && !tollgate_has_own_key_limit(engine, NULL));
     CHECK(kind(tollgate_track(engine, alice, 3, 0)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_forget(engine, alice, 3, 0).status == TOLLGATE_STATUS_NO_KEY_LIMIT);
     CHECK(tollgate_clear_key_limit(engine, NAME("alice"), 0) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 4, 0)) == TOLLGATE_KIND_THROTTLED);
     CHECK(tollgate_set_default_key_limit(engine, 4, 0) == TOLLGATE_STATUS_OK);
@@ -171,8 +173,13 @@ static int key_limits(void) {
 
     CHECK(tollgate_refusal(engine, alice, NULL, 5, 0) == TOLLGATE_REASON_KEY_LIMIT);
     CHECK(tollgate_refusal(engine, alice, &limit, 5, 0) == TOLLGATE_REASON_KEY_LIMIT);
-    CHECK(tollgate_refusal(NULL, alice, NULL, 5, 0) == TOLLGATE_REASON_NONE && !tollgate_forget(NULL, alice, 4, 0));
-    CHECK(tollgate_forget(engine, alice, 4, 0) && !tollgate_forget(engine, alice, 4, 0));
+    CHECK(tollgate_refusal(NULL, alice, NULL, 5, 0) == TOLLGATE_REASON_NONE);
+    CHECK(tollgate_forget(NULL, alice, 4, 0).status == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_forget(engine, alice, 4, UINT64_MAX).status == TOLLGATE_STATUS_OUT_OF_RANGE);
+    tollgate_removal removal = tollgate_forget(engine, alice, 4, 0);
+    CHECK(removal.status == TOLLGATE_STATUS_OK && removal.is_removed);
+    removal = tollgate_forget(engine, alice, 4, 0);
+    CHECK(removal.status == TOLLGATE_STATUS_OK && !removal.is_removed);
     CHECK(tollgate_refusal(engine, alice, NULL, 5, 0) == TOLLGATE_REASON_NONE);
     CHECK(tollgate_read_refused_for_memory(engine, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == 0);
 

@@ -9,11 +9,11 @@ static int versions(void) {
     CHECK(strcmp(tollgate_version(), TOLLGATE_VERSION) == 0);
     CHECK(strcmp(tollgate_status_text(TOLLGATE_STATUS_OK), "ok") == 0);
     CHECK(strcmp(tollgate_status_text(-7), "unknown status") == 0);
-    for (int32_t status = 0; status <= 8; status++) {
+    for (int32_t status = 0; status <= 9; status++) {
         /* The number 5 is no longer in use. */
         CHECK((strcmp(tollgate_status_text(status), "unknown status") == 0) == (status == 5));
     }
-    CHECK(strcmp(tollgate_status_text(9), "unknown status") == 0);
+    CHECK(strcmp(tollgate_status_text(10), "unknown status") == 0);
     return 0;
 }
 

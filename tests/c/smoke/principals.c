@@ -167,7 +167,7 @@ static int tenants_without_room_share_no_keys(void) {
     tollgate_principal *placed = tenant(engine, ROOM - 1), *refused = tenant(engine, TENANTS - 1);
     CHECK(tollgate_refusal(engine, refused, NULL, SESSION, 0) == TOLLGATE_REASON_OVERFLOW);
     CHECK(kind(tollgate_remember(engine, refused, SESSION, 0)) == TOLLGATE_KIND_THROTTLED);
-    CHECK(!tollgate_contains(engine, refused, SESSION, 0) && !tollgate_forget(engine, refused, SESSION, 0));
+    CHECK(!tollgate_contains(engine, refused, SESSION, 0) && !tollgate_forget(engine, refused, SESSION, 0).is_removed);
     CHECK(tollgate_contains(engine, placed, SESSION, 0));
     /* The full table drops its idle principals, although nobody sweeps. */
     CHECK(kind(tollgate_track(engine, refused, SESSION, 3 * HOUR)) == TOLLGATE_KIND_ADMITTED);

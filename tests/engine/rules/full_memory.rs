@@ -80,7 +80,10 @@ fn a_full_memory_refuses_only_new_keys_and_says_so() {
                 let key = step * demand / 30 + random.below(demand);
                 reasons.extend(model.track(&engine, &id, key, now));
                 if random.below(50) == 0 {
-                    assert_eq!(engine.forget(&id, key, now), model.passed_ms.get(&key) == Some(&now));
+                    assert_eq!(
+                        engine.forget(&id, key, now).unwrap(),
+                        model.passed_ms.get(&key) == Some(&now)
+                    );
                     model.passed_ms.remove(&key);
                 }
             }
@@ -148,12 +151,12 @@ fn a_table_needs_no_further_byte_while_its_keys_are_replaced() {
         let alice = &engine.intern("alice", 0);
         assert_eq!(passed(&engine, alice, 0..most, 0), most);
         // A sweep leaves room for a third more.
-        (keys * 3 / 4..most).for_each(|key| assert!(engine.forget(alice, key, 0)));
+        (keys * 3 / 4..most).for_each(|key| assert!(engine.forget(alice, key, 0).unwrap()));
         engine.sweep(0);
         let bytes = engine.stats(alice, 0).bytes;
         assert_eq!(passed(&engine, alice, 0..keys, 0), keys);
         for key in 0..100_000 {
-            assert!(engine.forget(alice, key, 0));
+            assert!(engine.forget(alice, key, 0).unwrap());
             assert_eq!(engine.track(alice, keys + key, 0), Decision::Admitted);
         }
         assert_eq!(engine.stats(alice, 0).bytes, bytes, "{keys} of once {most} keys");
@@ -169,7 +172,7 @@ fn a_table_without_spare_bytes_refuses_few_logins_and_counts_them() {
     let (engine, _) = Engine::restore(small(KEYS).build().unwrap(), &before.snapshot(0), 0).unwrap();
     let alice = &engine.intern("alice", 0);
     let mut refused = 0;
-    for key in (0..KEYS / 10).filter(|&key| engine.forget(alice, key, 0)) {
+    for key in (0..KEYS / 10).filter(|&key| engine.forget(alice, key, 0).unwrap()) {
         if engine.track(alice, KEYS + key, 0) != Decision::Admitted {
             assert_eq!(engine.refusal(alice, None, KEYS + key, 0), Some(Refusal::Memory));
             refused += 1;
@@ -296,7 +299,10 @@ fn the_snapshot_of_a_full_memory_opens_whole() {
     assert!(before.refused_for_memory() > 0);
     // Logouts and logins change the sizes of the pages.
     for key in 0..20_000 {
-        assert!(before.forget(alice, key, 0) && before.track(alice, 1 << 40 | key, 0) == Decision::Admitted);
+        assert!(
+            before.forget(alice, key, 0).unwrap()
+                && before.track(alice, 1 << 40 | key, 0) == Decision::Admitted
+        );
     }
     let (after, _) = Engine::restore(before.config().clone(), &before.snapshot(0), 0).unwrap();
     assert_eq!(after.stats(&after.intern("alice", 0), 0).live_pids, keys);

@@ -3,7 +3,7 @@
 use super::{HOUR, PERIOD, admitted, builder, engine, quota};
 use crate::random::Random;
 use std::collections::HashMap;
-use tollgate::{Decision, Engine, Principal, Refusal};
+use tollgate::{Decision, Engine, ForgetError, Principal, Refusal};
 
 fn live(engine: &Engine, id: &Principal, now: u64) -> u64 {
     engine.stats(id, now).live_pids
@@ -159,12 +159,12 @@ fn a_key_that_ends_makes_room_at_once() {
         assert_eq!(admitted(&engine, alice, 0..limit, 0), limit);
         // Far more logins within one period than a page has words.
         for oldest in 0..5_000 {
-            assert_eq!([0; 2].map(|_| engine.forget(alice, oldest, 0)), [true, false]);
+            assert_eq!([0; 2].map(|_| engine.forget(alice, oldest, 0)), [Ok(true), Ok(false)]);
             assert_eq!(admitted(&engine, alice, oldest + limit..oldest + limit + 2, 0), 1);
             assert!(matches!(engine.track(alice, oldest, 0), Decision::Throttled { .. }));
         }
         assert!(engine.stats(alice, 0).bytes < 16_000);
-        assert!(engine.forget(alice, 5_000, 0));
+        assert_eq!(engine.forget(alice, 5_000, 0), Ok(true));
         assert_eq!([0; 2].map(|_| engine.track(alice, 5_000, 0)), [Decision::Admitted, Decision::Known]);
     }
 }
@@ -173,9 +173,21 @@ fn a_key_that_ends_makes_room_at_once() {
 fn a_key_in_a_bloom_filter_does_not_end_and_the_call_says_so() {
     let engine = engine(builder());
     let alice = &engine.intern("alice", 0);
-    assert_eq!(admitted(&engine, alice, 0..100, 0), 100);
-    assert!(!engine.forget(alice, 99, 0) && engine.contains(alice, 99, 0));
+    // Without a place, in the exact set, and in a layer.
+    for keys in [0..0, 0..10, 10..100] {
+        assert_eq!(admitted(&engine, alice, keys.clone(), 0), keys.end - keys.start);
+        assert_eq!(engine.forget(alice, 0, 0), Err(ForgetError::NoKeyLimit));
+    }
+    assert_eq!(engine.forget(alice, 99, 0), Err(ForgetError::NoKeyLimit));
+
+    engine.set_key_limit("alice", Some(200), 0).unwrap();
+    assert_eq!(engine.forget(alice, 99, 0), Err(ForgetError::InBloomFilter));
+    assert!(engine.contains(alice, 99, 0));
     assert_eq!(live(&engine, alice, 0), 100);
+    assert_eq!(engine.forget(alice, 100, 0), Ok(false));
+    assert_eq!(engine.track(alice, 100, 0), Decision::Admitted);
+    assert_eq!(engine.forget(alice, 100, Engine::MAX_TIME_MS + 1), Err(ForgetError::Time));
+    assert_eq!(engine.forget(alice, 100, 0), Ok(true));
 }
 
 /// The flood fills the limit before any other source is seen.
@@ -255,8 +267,9 @@ fn a_logout_works_for_few_sessions_as_it_does_for_many() {
             let alice = &engine.intern("alice", 0);
             assert_eq!(admitted(&engine, alice, 0..sessions, 0), sessions);
             for key in 0..sessions {
-                let has_ended = engine.forget(alice, key, 0);
-                assert_eq!([has_ended, !engine.contains(alice, key, 0)], [key_limit.is_some(); 2]);
+                let expected = if key_limit.is_some() { Ok(true) } else { Err(ForgetError::NoKeyLimit) };
+                assert_eq!(engine.forget(alice, key, 0), expected);
+                assert_eq!(engine.contains(alice, key, 0), key_limit.is_none());
             }
         }
     }

@@ -83,7 +83,7 @@ impl Life {
 
     /// Ends a key, and brings one that never came. That one must get the place.
     fn log_out_and_in(&mut self, key: u64) {
-        if !self.engine.forget(&self.alice, key, self.now) {
+        if self.engine.forget(&self.alice, key, self.now) != Ok(true) {
             return;
         }
         assert!(self.passed_ms.remove(&key).is_some(), "seed {}: {key} was not active", self.seed);

@@ -19,7 +19,7 @@ fn a_principal_stands_for_its_name_in_any_engine() {
     // Each is the first principal of its engine, so both have the same slot.
     let (alice, bob) = (&one.intern("alice", 0), &other.intern("bob", 0));
     assert_eq!([one.track(alice, 1, 0), other.track(bob, 2, 0)], [Decision::Admitted; 2]);
-    assert!(!other.contains(alice, 2, 0) && !other.forget(alice, 2, 0));
+    assert!(!other.contains(alice, 2, 0) && !other.forget(alice, 2, 0).unwrap());
     assert_eq!(other.track(alice, 3, 0), Decision::Admitted);
     assert!(one.contains(alice, 1, 0) && other.contains(bob, 2, 0));
 
@@ -40,7 +40,7 @@ fn names_beyond_the_limit_are_refused_and_share_no_key() {
             assert!(matches!(decision, Decision::Throttled { .. }), "{decision:?}");
         }
         assert_eq!(engine.refusal(user, None, 7, 0), Some(Refusal::Overflow));
-        assert!(!engine.contains(user, 7, 0) && !engine.forget(user, 7, 0));
+        assert!(!engine.contains(user, 7, 0) && !engine.forget(user, 7, 0).unwrap());
     }
     assert!(users[..3].iter().all(|user| engine.contains(user, 7, 0)));
     let totals = engine.totals(0);

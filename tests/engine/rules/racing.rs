@@ -159,7 +159,7 @@ fn no_key_of_a_table_is_lost_or_revived_by_racing_threads() {
                 let is_new = has_ended || n >= (round - 1) * KEYS;
                 let expected = if is_new { Decision::Admitted } else { Decision::Known };
                 assert_eq!(engine.track(alice, key, now), expected, "{key:x} in round {round}");
-                assert!(!has_ended || engine.forget(alice, key, now));
+                assert!(!has_ended || engine.forget(alice, key, now).unwrap());
             }
         };
         // ThreadSanitizer sees a join, but not that a scope waits for its threads.

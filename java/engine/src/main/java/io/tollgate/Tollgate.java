@@ -317,8 +317,9 @@ public final class Tollgate extends NativeObject {
      * Ends an active key, such as a session at its logout. Its place under the key limit is free at
      * once. The quota gets no token back.
      *
-     * @return false if it did nothing: the key is not active, or the principal has no key limit.
-     *     Its keys then go into Bloom filters, and stay there until they expire
+     * @return whether the key was active
+     * @throws IllegalStateException if the principal has no key limit. Its keys then go into Bloom
+     *     filters, and stay there until they expire. Such a key also throws after a limit has come
      */
     public boolean forget(Principal principal, long key, long nowMs) {
         long handle = openHandle(nowMs);

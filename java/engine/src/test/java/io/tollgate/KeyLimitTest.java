@@ -47,6 +47,21 @@ class KeyLimitTest {
     }
 
     @Test
+    void forget_without_a_key_limit_throws() {
+        try (Tollgate gate = Tollgate.create(TollgateConfig.builder().build())) {
+            Principal alice = gate.intern("alice", 0);
+            gate.track(alice, 7, 0);
+            var error = assertThrows(IllegalStateException.class, () -> gate.forget(alice, 7, 0));
+            assertEquals("forget needs a key limit: set one before the principal's first key", error.getMessage());
+
+            // This object has no handle yet, and its name has a limit of its own.
+            Principal bob = gate.intern("bob", 0);
+            gate.setKeyLimit("bob", 1, 0);
+            assertEquals(false, gate.forget(bob, 7, 0));
+        }
+    }
+
+    @Test
     void a_full_memory_refuses_new_keys_and_says_so() {
         try (Tollgate gate = Tollgate.create(config().defaultKeyLimit(1_000_000).build())) {
             Principal alice = gate.intern("alice", 0);
