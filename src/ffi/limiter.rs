@@ -1,6 +1,6 @@
 //! A limiter with one call.
 
-use super::boundary::{call_or, catch_panic, drop_raw, write_output};
+use super::boundary::{call_or, catch_panic, drop_raw};
 use super::key::tollgate_key;
 use super::limiter_config::tollgate_key_limiter_config;
 use super::status::{attempt, tollgate_status};
@@ -44,6 +44,44 @@ pub struct tollgate_verdict {
     /// no room for the key or its tenant, it is a third of the window. Under a key limit of 0 no
     /// key ever passes, and it is four thirds of the window.
     pub retry_after_ms: u64,
+}
+
+/// What tollgate_key_limiter_insert has found. Numbers are never reused.
+#[repr(u8)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum tollgate_outcome {
+    /// The key was not active, and is now. Handle it.
+    New = 1,
+    /// The key was active already. It is a duplicate.
+    Repeat = 2,
+    /// The key is new, but was neither charged nor remembered. It is no duplicate: retry it later.
+    Refused = 3,
+}
+
+/// The answer of tollgate_key_limiter_insert.
+#[repr(C)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct tollgate_insertion {
+    /// With TOLLGATE_VERDICT_REASON_FAULT it is TOLLGATE_OUTCOME_NEW, so that no key is dropped.
+    pub outcome: tollgate_outcome,
+    /// As in tollgate_verdict.
+    pub reason: tollgate_verdict_reason,
+    /// As in tollgate_verdict.
+    pub retry_after_ms: u64,
+}
+
+pub(super) const FAULTY_INSERTION: tollgate_insertion =
+    tollgate_insertion { outcome: tollgate_outcome::New, reason: FAULT.reason, retry_after_ms: 0 };
+
+#[inline]
+pub(super) fn insertion(answer: Result<bool, Refused>) -> tollgate_insertion {
+    let outcome = match answer {
+        Ok(true) => tollgate_outcome::New,
+        Ok(false) => tollgate_outcome::Repeat,
+        Err(_) => tollgate_outcome::Refused,
+    };
+    let tollgate_verdict { reason, retry_after_ms, .. } = verdict(answer.map(drop));
+    tollgate_insertion { outcome, reason, retry_after_ms }
 }
 
 const ACTIVE: tollgate_verdict =
@@ -108,22 +146,20 @@ pub unsafe extern "C" fn tollgate_key_limiter_check(
     }
 }
 
-/// Like tollgate_key_limiter_check, but also writes whether the key has just become active.
-///
-/// Of the threads that bring one new key at once, exactly one gets true. A refused key gets false,
-/// and TOLLGATE_VERDICT_REASON_FAULT true. `is_new` may be NULL.
+/// Does the same as tollgate_key_limiter_check, but tells three outcomes apart: the key is new, a
+/// repeat, or refused. If several threads bring one new key at once, it is new to exactly one.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_key_limiter_insert(
     limiter: *const tollgate_key_limiter,
     tenant: tollgate_key,
     key: tollgate_key,
-    is_new: *mut bool,
-) -> tollgate_verdict {
-    // SAFETY: NULL, live, readable or writable, by the caller's promise.
+) -> tollgate_insertion {
+    // SAFETY: NULL, live or readable, by the caller's promise.
     unsafe {
-        let answer = call_or(limiter, None, |limiter| Some(limiter.0.insert(tenant.read()?, key.read()?)));
-        let _ = write_output(is_new, answer.is_none_or(|answer| answer == Ok(true)));
-        answer.map_or(FAULT, |answer| verdict(answer.map(drop)))
+        call_or(limiter, FAULTY_INSERTION, |limiter| match (tenant.read(), key.read()) {
+            (Some(tenant), Some(key)) => insertion(limiter.0.insert(tenant, key)),
+            _ => FAULTY_INSERTION,
+        })
     }
 }
 

@@ -92,14 +92,27 @@ impl KeyLimiter {
     }
 
     /// Lets a key pass if it is active or its tenant's limits allow a new key, as
-    /// [`check`](Self::check) does. Returns `true` if the key was new, and `false` if it was
-    /// active.
+    /// [`check`](Self::check) does. Returns `true` if the key was new, and `false` if it was a
+    /// repeat.
     ///
-    /// If several threads insert the same new key at once, exactly one gets `true`. A key that
+    /// If several threads insert the same new key at once, it is new to exactly one. A key that
     /// [`forget`](Self::forget) has removed is new again.
     ///
     /// # Errors
-    /// Returns why a new key is refused, and when to try again.
+    /// Returns why a new key is refused, and when to try again. A refused key is no repeat.
+    ///
+    /// # Examples
+    /// ```
+    /// use tollgate::KeyLimiter;
+    ///
+    /// let orders = KeyLimiter::builder().key_limit(1_000).build()?;
+    /// match orders.insert("acme", "order-17") {
+    ///     Ok(true) => println!("handle it"),
+    ///     Ok(false) => println!("drop it"),
+    ///     Err(refused) => println!("retry it after {:?}", refused.retry_after()),
+    /// }
+    /// # Ok::<(), tollgate::ConfigError>(())
+    /// ```
     #[inline]
     pub fn insert(&self, tenant: impl ToKey, key: impl ToKey) -> Result<bool, Refused> {
         tenant.with_key(|tenant| key.with_key(|key| self.insert_at(tenant, key, self.clock.now_ms())))

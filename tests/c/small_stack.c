@@ -303,12 +303,12 @@ static void count_tenant(void *count, const tollgate_key *tenant, const tollgate
 
 static void own_limits(const tollgate_key_limiter *limiter, tollgate_key tenant_with_one_key) {
     tollgate_tenant_usage usage;
-    bool is_new = false;
     int tenants = 0;
     SUCCEEDS(tollgate_key_limiter_read_usage(limiter, tenant_with_one_key, &usage));
     SUCCEEDS(tollgate_key_limiter_for_each_tenant(limiter, count_tenant, &tenants));
     CHECK(usage.active_keys == 1 && tenants > 0);
-    CHECK(tollgate_key_limiter_insert(limiter, tenant_with_one_key, tollgate_text("more"), &is_new).allowed && is_new);
+    CHECK(tollgate_key_limiter_insert(limiter, tenant_with_one_key, tollgate_text("more")).outcome ==
+          TOLLGATE_OUTCOME_NEW);
     CHECK(tollgate_key_limiter_forget(limiter, tenant_with_one_key, tollgate_text("more")));
     SUCCEEDS(tollgate_key_limiter_set_key_limit(limiter, tenant_with_one_key, 10, text, sizeof text));
     SUCCEEDS(tollgate_key_limiter_set_quota(limiter, tenant_with_one_key, 1.0, 0.0, text, sizeof text));

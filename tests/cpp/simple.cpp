@@ -12,6 +12,7 @@ using tollgate::KeyLimiter;
 using tollgate::KeyLimiterConfig;
 using tollgate::KeyView;
 using tollgate::LayeredBloomFilter;
+using tollgate::Outcome;
 using tollgate::Status;
 using Reason = tollgate::Verdict::Reason;
 
@@ -19,6 +20,8 @@ using Reason = tollgate::Verdict::Reason;
 static_assert(!std::is_convertible_v<double, KeyView> && !std::is_convertible_v<bool, KeyView>);
 static_assert(!std::is_convertible_v<const std::uint8_t*, KeyView>);
 static_assert(!std::is_convertible_v<std::vector<int>, KeyView>);
+// Three outcomes do not fit into an `if`.
+static_assert(!std::is_constructible_v<bool, tollgate::Insertion> && !std::is_convertible_v<Outcome, bool>);
 static_assert(!std::is_copy_constructible_v<KeyLimiter> && std::is_nothrow_move_assignable_v<KeyLimiter>);
 
 namespace {
@@ -230,9 +233,12 @@ void a_filter_from_rust_has_the_same_keys() {
 void a_limiter_tells_new_keys_and_lists_its_tenants() {
     const KeyLimiter limiter = *KeyLimiter::try_make(one_key().max_tenants(3));
     const std::string hashed(1025, 'x');
-    CHECK(limiter.insert("alice", 1).is_new && limiter.insert(7, 1).is_new && limiter.insert(hashed, 1).is_new);
-    const auto [verdict, is_new] = limiter.insert("alice", 1);
-    CHECK(verdict && !is_new && !limiter.insert("alice", 2).verdict);
+    CHECK(limiter.insert("alice", 1).outcome == Outcome::New && limiter.insert(7, 1).outcome == Outcome::New);
+    CHECK(limiter.insert(hashed, 1).outcome == Outcome::New);
+    const auto [verdict, outcome] = limiter.insert("alice", 1);
+    CHECK(verdict && outcome == Outcome::Repeat);
+    const auto refused = limiter.insert("alice", 2);
+    CHECK(refused.outcome == Outcome::Refused && !refused.verdict && refused.verdict.reason() == Reason::KeyLimit);
     CHECK(limiter.try_usage("alice")->refusals == 1 && limiter.try_usage(hashed)->active_keys == 1);
     CHECK(KeyLimiter::adopt(nullptr).try_usage("alice").status() == Status::NullPointer);
     const tollgate::TenantName expected[] = {std::monostate(), std::uint64_t{7}, std::string_view("alice")};

@@ -10,7 +10,7 @@ use crate::jni::closable::{Closable, open_as};
 use crate::jni::key::KeyBuffer;
 use crate::jni::quota::key_limit;
 use crate::jni::snapshot::{copy_of, to_array};
-use crate::{KeyLimiter, Quota};
+use crate::{KeyLimiter, Quota, Refused};
 use jni::EnvUnowned;
 use jni::objects::{JByteArray, JClass, JString};
 use jni::sys::{jdouble, jint, jlong};
@@ -21,7 +21,7 @@ pub(super) const CLASS: &str = "KeyLimiter";
 /// `KeyLimiter.Result.REASON_BITS`.
 const REASON_BITS: u32 = 8;
 /// The answers for a key that passes have no reason. `KeyLimiter.Insertion` has the same numbers.
-const KNOWN: jlong = 0;
+const REPEAT: jlong = 0;
 const NEW: jlong = 1 << REASON_BITS;
 
 /// The bits of `KeyLimiter.Builder` that say which settings were given.
@@ -40,10 +40,18 @@ mod operation {
     pub const FORGET: i32 = 2;
 }
 
-/// The reason's number in the low bits, and the milliseconds to wait above them.
-pub(super) fn pack(refused: crate::Refused) -> jlong {
-    let wait_ms = refused.retry_after_ms.min(u64::MAX >> REASON_BITS);
-    (wait_ms << REASON_BITS | refused.reason() as u64) as jlong
+/// Packs the answer of an insert into a word: `REPEAT` or `NEW` if the key passes. A refusal has
+/// its reason's number in the low bits, and the milliseconds to wait above them.
+#[inline]
+pub(super) fn pack(answer: Result<bool, Refused>) -> jlong {
+    match answer {
+        Ok(false) => REPEAT,
+        Ok(true) => NEW,
+        Err(refused) => {
+            let wait_ms = refused.retry_after_ms.min(u64::MAX >> REASON_BITS);
+            (wait_ms << REASON_BITS | refused.reason() as u64) as jlong
+        }
+    }
 }
 
 /// Restores from `snapshot` or from `path`. If both are null, the limiter is empty.
@@ -117,8 +125,8 @@ extern "system" fn Java_io_tollgate_KeyLimiter_close(_: Unused, _: Unused, handl
     unsafe { call_no_throw(handle, (), Closable::<KeyLimiter>::close) };
 }
 
-/// Makes one of the calls of [`operation`] about a key. An insert returns `KNOWN` or `NEW` if the
-/// key may pass, and otherwise the result of [`pack`]. The others return 1 for `true`.
+/// Makes one of the calls of [`operation`] about a key. An insert returns the result of [`pack`].
+/// The others return 1 for `true`.
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_KeyLimiter_one<'frame>(
     mut env: EnvUnowned<'frame>,
@@ -150,9 +158,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_one<'frame>(
         let key = key_buffer.key(env, &key_bytes, key, Some([k0, k1, k2, k3, k4]))?;
         let now_ms = call_time(now_ms, limiter.clock());
         match operation {
-            operation::INSERT => Ok(limiter
-                .insert_at(tenant, key, now_ms)
-                .map_or_else(pack, |is_new| if is_new { NEW } else { KNOWN })),
+            operation::INSERT => Ok(pack(limiter.insert_at(tenant, key, now_ms))),
             operation::IS_ACTIVE => Ok(limiter.is_active_at(tenant, key, now_ms).into()),
             operation::FORGET => Ok(limiter.forget_at(tenant, key, now_ms).into()),
             _ => Err(JavaException::Internal(format!("unknown call about a key: {operation}"))),

@@ -104,7 +104,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_checkMany<'frame>(
                 has_refused = true;
                 let packed = &mut [0; GROUP][..more.len()];
                 for (word, answer) in packed.iter_mut().zip(more) {
-                    *word = answer.err().map_or(0, limiter::pack);
+                    *word = answer.err().map_or(0, |refused| limiter::pack(Err(refused)));
                 }
                 // SAFETY: the array has a place for each key.
                 unsafe { write_longs(env, &answers, answered, packed) };

@@ -42,13 +42,16 @@ static int a_key_limiter(void) {
     CHECK(tollgate_key_limiter_remaining(limiter, invalid) == TOLLGATE_NO_KEY_LIMIT);
     CHECK(tollgate_key_limiter_remaining(NULL, alice) == TOLLGATE_NO_KEY_LIMIT);
 
-    bool is_new = true;
     uint64_t active_keys = 0;
     tollgate_tenant_usage usage;
-    CHECK(tollgate_key_limiter_insert(limiter, alice, tollgate_integer(1), &is_new).allowed && !is_new);
-    CHECK(tollgate_key_limiter_insert(NULL, alice, alice, &is_new).reason == TOLLGATE_VERDICT_REASON_FAULT && is_new);
-    CHECK(!tollgate_key_limiter_insert(limiter, alice, alice, &is_new).allowed && !is_new);
-    CHECK(tollgate_key_limiter_insert(limiter, alice, invalid, NULL).reason == TOLLGATE_VERDICT_REASON_FAULT);
+    tollgate_insertion insertion = tollgate_key_limiter_insert(limiter, alice, tollgate_integer(1));
+    CHECK(insertion.outcome == TOLLGATE_OUTCOME_REPEAT && insertion.reason == TOLLGATE_VERDICT_REASON_ACTIVE);
+    insertion = tollgate_key_limiter_insert(NULL, alice, alice);
+    CHECK(insertion.outcome == TOLLGATE_OUTCOME_NEW && insertion.reason == TOLLGATE_VERDICT_REASON_FAULT);
+    insertion = tollgate_key_limiter_insert(limiter, alice, alice);
+    CHECK(insertion.outcome == TOLLGATE_OUTCOME_REFUSED && insertion.reason == TOLLGATE_VERDICT_REASON_KEY_LIMIT);
+    CHECK(insertion.retry_after_ms > 0);
+    CHECK(tollgate_key_limiter_insert(limiter, alice, invalid).reason == TOLLGATE_VERDICT_REASON_FAULT);
     CHECK(tollgate_key_limiter_read_usage(limiter, alice, &usage) == TOLLGATE_STATUS_OK);
     CHECK(usage.active_keys == 1 && usage.key_limit == 1 && usage.refusals == 2 && isnan(usage.per_hour));
     CHECK(tollgate_key_limiter_read_usage(limiter, invalid, &usage) == null);

@@ -178,9 +178,19 @@ public final class KeyLimiter extends NativeObject {
     }
 
     /**
-     * Like {@link #check(String, String)}, but also tells whether the key was new. Of the threads
-     * that bring one new key at once, exactly one gets that answer. After {@link #forget(String,
-     * String)}, the key is new again.
+     * Does the same as {@link #check(String, String)}, but tells three outcomes apart.
+     *
+     * <pre>{@code
+     * Insertion insertion = orders.insert("acme", id);
+     * switch (insertion.outcome()) {
+     *     case NEW -> handle(id);
+     *     case REPEAT -> drop(id);
+     *     case REFUSED -> retry(id, insertion.result().retryAfter());
+     * }
+     * }</pre>
+     *
+     * <p>If several threads bring one new key at once, it is new to exactly one. After {@link
+     * #forget(String, String)}, the key is new again.
      */
     public Insertion insert(String tenant, String key) {
         return insert(KeyBytes.of(tenant), KeyBytes.of(key));
@@ -781,17 +791,34 @@ public final class KeyLimiter extends NativeObject {
         }
     }
 
+    /** What {@link KeyLimiter#insert(String, String)} has found. */
+    public enum Outcome {
+        /** The key was not active, and is now. Handle it. */
+        NEW,
+        /** The key was active already. It is a duplicate. */
+        REPEAT,
+        /** The key is new, but was neither charged nor remembered. Retry it later. */
+        REFUSED
+    }
+
     /**
      * The answer of {@link KeyLimiter#insert(String, String)}.
      *
-     * @param result what {@link KeyLimiter#check(String, String)} would have returned
-     * @param isNew whether the key has just become active. It is false for a refused key
+     * @param result what {@link KeyLimiter#check(String, String)} would have returned. It has the
+     *     reason and the wait of a refusal
+     * @param outcome whether the key is new, a repeat, or refused
      */
-    public record Insertion(Result result, boolean isNew) {
-        private static final long NEW = 1 << Result.REASON_BITS;
+    public record Insertion(Result result, Outcome outcome) {
+        private static final long PACKED_REPEAT = 0;
+        private static final long PACKED_NEW = 1 << Result.REASON_BITS;
+        private static final Insertion REPEAT = new Insertion(Result.ALLOWED, Outcome.REPEAT);
+        private static final Insertion NEW = new Insertion(Result.ALLOWED, Outcome.NEW);
 
         private static Insertion of(long packed) {
-            return new Insertion(Result.of(packed), packed == NEW);
+            if (packed == PACKED_REPEAT) {
+                return REPEAT;
+            }
+            return packed == PACKED_NEW ? NEW : new Insertion(Result.of(packed), Outcome.REFUSED);
         }
     }
 

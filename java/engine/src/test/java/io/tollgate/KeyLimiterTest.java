@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.KeyLimiter.Insertion;
+import io.tollgate.KeyLimiter.Outcome;
 import io.tollgate.KeyLimiter.Reason;
 import io.tollgate.KeyLimiter.Result;
 import java.io.IOException;
@@ -190,20 +192,21 @@ class KeyLimiterTest {
     void insert_tells_whether_a_key_was_new_in_all_overloads() {
         byte[] tenant = "acme".getBytes(UTF_8);
         byte[] key = "key".getBytes(UTF_8);
-        var known = new KeyLimiter.Insertion(ALLOWED, false);
+        var fresh = new Insertion(ALLOWED, Outcome.NEW);
+        var known = new Insertion(ALLOWED, Outcome.REPEAT);
         try (var limiter = builder().keyLimit(2).build()) {
-            assertEquals(new KeyLimiter.Insertion(ALLOWED, true), limiter.insert("acme", "key"));
+            assertEquals(fresh, limiter.insert("acme", "key"));
             assertEquals(known, limiter.insert("acme", key));
             assertEquals(known, limiter.insert(tenant, "key"));
             assertEquals(known, limiter.insert(tenant, key));
-            assertTrue(limiter.insert("acme", 3).isNew()
-                    && limiter.insert(4, "key").isNew());
+            assertEquals(fresh, limiter.insert("acme", 3));
+            assertEquals(fresh, limiter.insert(4, "key"));
             assertEquals(known, limiter.insert(tenant, 3));
             assertEquals(known, limiter.insert(4, key));
-            assertEquals(new KeyLimiter.Insertion(limiter.check("acme", 5), false), limiter.insert("acme", 5));
-            assertTrue(limiter.insert(4, 3).isNew()
-                    && limiter.forget(4, 3)
-                    && limiter.insert(4, 3).isNew());
+            assertEquals(new Insertion(limiter.check("acme", 5), Outcome.REFUSED), limiter.insert("acme", 5));
+            assertEquals(fresh, limiter.insert(4, 3));
+            assertTrue(limiter.forget(4, 3));
+            assertEquals(fresh, limiter.insert(4, 3));
         }
     }
 
