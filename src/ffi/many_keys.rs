@@ -3,10 +3,12 @@
 use super::bloom_filter::tollgate_bloom_filter;
 use super::boundary::{borrow_output_slice, borrow_slice, is_valid_length};
 use super::key::tollgate_key;
-use super::limiter::{FAULT, tollgate_key_limiter, tollgate_verdict, verdict};
+use super::limiter::{
+    FAULT, FAULTY_INSERTION, insertion, tollgate_insertion, tollgate_key_limiter, tollgate_verdict, verdict,
+};
 use super::status::{attempt, tollgate_status};
 use crate::filter::many::Operation;
-use crate::{AsKey, Key};
+use crate::{AsKey, Key, Refused};
 use std::mem::MaybeUninit;
 
 /// A key that was found valid, and whose bytes live as long as the call.
@@ -129,6 +131,30 @@ pub unsafe extern "C" fn tollgate_bloom_filter_contains_many(
     unsafe { apply(Operation::Contains, filter, keys, count, are_contained) }
 }
 
+/// Inserts a tenant's keys into a limiter, and writes what `convert` makes of each answer.
+///
+/// # Safety
+/// As for [`answer_all`], and `tenant` is readable.
+unsafe fn insert_all<T: Copy>(
+    limiter: *const tollgate_key_limiter,
+    tenant: tollgate_key,
+    keys: *const tollgate_key,
+    count: usize,
+    answers: *mut T,
+    on_failure: T,
+    convert: impl Fn(Result<bool, Refused>) -> T,
+) -> tollgate_status {
+    // SAFETY: this function's own contract.
+    unsafe {
+        answer_all(limiter, keys, count, answers, on_failure, |limiter, keys, places| {
+            let Some(tenant) = tenant.read() else { return tollgate_status::NullPointer };
+            let take = |answers: &[_]| places.write(answers.iter().copied().map(&convert));
+            limiter.0.insert_each(tenant, keys.iter(), None, take);
+            tollgate_status::Ok
+        })
+    }
+}
+
 /// Does one tollgate_key_limiter_check for each of a tenant's `count` keys, in their order, and
 /// writes as many verdicts. The keys share the work of a call, and their cache misses overlap.
 /// Calls of other threads may come between two keys.
@@ -145,12 +171,19 @@ pub unsafe extern "C" fn tollgate_key_limiter_check_many(
     verdicts: *mut tollgate_verdict,
 ) -> tollgate_status {
     // SAFETY: NULL, live, readable or writable, by the caller's promise.
-    unsafe {
-        answer_all(limiter, keys, count, verdicts, FAULT, |limiter, keys, places| {
-            let Some(tenant) = tenant.read() else { return tollgate_status::NullPointer };
-            let take = |answers: &[_]| places.write(answers.iter().copied().map(verdict));
-            limiter.0.check_each(tenant, keys.iter(), None, take);
-            tollgate_status::Ok
-        })
-    }
+    unsafe { insert_all(limiter, tenant, keys, count, verdicts, FAULT, |answer| verdict(answer.map(drop))) }
+}
+
+/// Does one tollgate_key_limiter_insert for each of a tenant's `count` keys, in their order, and
+/// writes as many answers. It works and fails like tollgate_key_limiter_check_many.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_key_limiter_insert_many(
+    limiter: *const tollgate_key_limiter,
+    tenant: tollgate_key,
+    keys: *const tollgate_key,
+    count: usize,
+    insertions: *mut tollgate_insertion,
+) -> tollgate_status {
+    // SAFETY: NULL, live, readable or writable, by the caller's promise.
+    unsafe { insert_all(limiter, tenant, keys, count, insertions, FAULTY_INSERTION, insertion) }
 }

@@ -15,7 +15,7 @@ use jni::sys::{jboolean, jint, jlong};
 
 /// `NativeEngine.ABI_VERSION`. Raise both whenever a signature or a packed value of src/jni
 /// changes.
-const ABI_VERSION: jint = 9;
+const ABI_VERSION: jint = 10;
 
 /// Makes a call that must not throw, and returns its decision packed into a word.
 ///

@@ -114,8 +114,13 @@ fn many_keys_of_a_limiter_get_the_answers_of_single_checks() {
             let tenant = ["acme", "acme", &long_name, "globex"][random.below(4) as usize];
             let count = [0, 1, 2, 64, 65, random.below(3 + limit.min(20_000))][random.below(6) as usize];
             let keys: Vec<_> = (0..count).map(|_| random.below(3 + 2 * limit)).collect();
-            let answers: Vec<_> = keys.iter().map(|key| single.check(tenant, key)).collect();
-            assert!(many.check_many(tenant, &keys) == answers, "seed {seed}, round {round}");
+            let answers: Vec<_> = keys.iter().map(|key| single.insert(tenant, key)).collect();
+            let are_same = if round % 2 == 0 {
+                many.check_many(tenant, &keys).into_iter().eq(answers.iter().map(|answer| answer.map(drop)))
+            } else {
+                many.insert_many(tenant, &keys) == answers
+            };
+            assert!(are_same, "seed {seed}, round {round}");
             assert_eq!(many.usage(tenant), single.usage(tenant), "seed {seed}, round {round}");
             assert_eq!(many.refused_for_room(), single.refused_for_room(), "seed {seed}, round {round}");
             reasons.extend(answers.iter().filter_map(|answer| Some(answer.err()?.reason())));
@@ -139,6 +144,15 @@ fn threads_that_bring_many_keys_fill_a_key_limit_exactly() {
         assert!(of_thread.iter().enumerate().all(|(key, answer)| answer.is_ok() == (key < 5_000)));
     }
     assert_eq!(limiter.usage("acme").refusals, 15_000 * answers.len() as u64);
+}
+
+#[test]
+fn each_of_many_keys_is_new_to_one_thread() {
+    let limiter = limiter::builder(&TestClock::default()).key_limit(u64::MAX).build().unwrap();
+    let answers = in_threads(|_| limiter.insert_many("acme", 0..5_000));
+    for key in 0..5_000 {
+        assert_eq!(answers.iter().filter(|of_thread| of_thread[key] == Ok(true)).count(), 1);
+    }
 }
 
 #[test]

@@ -309,6 +309,10 @@ static void own_limits(const tollgate_key_limiter *limiter, tollgate_key tenant_
     CHECK(usage.active_keys == 1 && tenants > 0);
     CHECK(tollgate_key_limiter_insert(limiter, tenant_with_one_key, tollgate_text("more")).outcome ==
           TOLLGATE_OUTCOME_NEW);
+    const tollgate_key more = tollgate_text("more");
+    tollgate_insertion insertion;
+    SUCCEEDS(tollgate_key_limiter_insert_many(limiter, tenant_with_one_key, &more, 1, &insertion));
+    CHECK(insertion.outcome == TOLLGATE_OUTCOME_REPEAT);
     CHECK(tollgate_key_limiter_forget(limiter, tenant_with_one_key, tollgate_text("more")));
     SUCCEEDS(tollgate_key_limiter_set_key_limit(limiter, tenant_with_one_key, 10, text, sizeof text));
     SUCCEEDS(tollgate_key_limiter_set_quota(limiter, tenant_with_one_key, 1.0, 0.0, text, sizeof text));

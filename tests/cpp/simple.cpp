@@ -154,6 +154,9 @@ void many_keys_span_several_chunks() {
     }
     CHECK(limiter.check_many(7, std::vector<std::string>{"", "a"})[1] && limiter.is_active(7, ""));
     CHECK(limiter.check_many(7, std::vector<int>()).empty());
+    const auto insertions = limiter.insert_many(7, keys);
+    CHECK(insertions.size() == keys.size() && insertions[1].outcome == Outcome::New);
+    CHECK(insertions[999].outcome == Outcome::Repeat && insertions[998].outcome == Outcome::Refused);
     const auto moved = std::move(limiter);
     CHECK(limiter.check_many(7, keys).back().reason() == Reason::Fault);
 }

@@ -76,10 +76,10 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_many<'frame>(
     });
 }
 
-/// Writes the packed answer of each refused key. The places of the other keys stay 0. Returns
-/// whether any key was refused.
+/// Inserts many keys, and writes their packed answers into `answers`, which must be all 0. That is
+/// the answer for a repeat. Returns whether any key was refused.
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_checkMany<'frame>(
+extern "system" fn Java_io_tollgate_KeyLimiter_many<'frame>(
     mut env: EnvUnowned<'frame>,
     _: Unused,
     handle: jlong,
@@ -99,12 +99,12 @@ extern "system" fn Java_io_tollgate_KeyLimiter_checkMany<'frame>(
         let tenant = tenant_buffer.key(env, &tenant_bytes, tenant, None)?;
         let mut answered = 0;
         let mut has_refused = false;
-        let mut take = |more: &[Result<(), _>]| {
-            if more.iter().any(Result::is_err) {
-                has_refused = true;
+        let mut take = |more: &[Result<bool, _>]| {
+            if more.iter().any(|&answer| answer != Ok(false)) {
+                has_refused |= more.iter().any(Result::is_err);
                 let packed = &mut [0; GROUP][..more.len()];
-                for (word, answer) in packed.iter_mut().zip(more) {
-                    *word = answer.err().map_or(0, |refused| limiter::pack(Err(refused)));
+                for (word, &answer) in packed.iter_mut().zip(more) {
+                    *word = limiter::pack(answer);
                 }
                 // SAFETY: the array has a place for each key.
                 unsafe { write_longs(env, &answers, answered, packed) };
@@ -112,7 +112,7 @@ extern "system" fn Java_io_tollgate_KeyLimiter_checkMany<'frame>(
             answered += more.len() as jint;
         };
         in_chunks(env, (&bytes, byte_count), (&numbers, count), limiter.engine.config().seed(), |keys| {
-            limiter.check_each(tenant, keys.iter(), replaced_time(now_ms), &mut take);
+            limiter.insert_each(tenant, keys.iter(), replaced_time(now_ms), &mut take);
         })?;
         Ok(has_refused)
     })

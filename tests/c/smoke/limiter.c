@@ -153,6 +153,15 @@ static int many_keys_of_a_limiter(void) {
         CHECK(verdicts[n].allowed && verdicts[n].reason == TOLLGATE_VERDICT_REASON_FAULT);
     }
     CHECK(tollgate_key_limiter_tenants(limiter) == 1);
+
+    tollgate_insertion insertions[300];
+    CHECK(tollgate_key_limiter_insert_many(limiter, tollgate_text("bob"), keys, 300, insertions) == null);
+    CHECK(insertions[0].outcome == TOLLGATE_OUTCOME_NEW && insertions[0].reason == TOLLGATE_VERDICT_REASON_FAULT);
+    CHECK(tollgate_key_limiter_insert_many(limiter, tollgate_text("bob"), keys, 299, insertions) == TOLLGATE_STATUS_OK);
+    for (size_t n = 0; n < 299; n++) {
+        const tollgate_outcome if_unseen = n < 150 ? TOLLGATE_OUTCOME_NEW : TOLLGATE_OUTCOME_REFUSED;
+        CHECK(insertions[n].outcome == (n > 0 && n % 3 == 0 ? TOLLGATE_OUTCOME_REPEAT : if_unseen));
+    }
     tollgate_key_limiter_free(limiter);
     return 0;
 }

@@ -158,10 +158,16 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private Result[] checkMany(byte[] tenantBytes, long tenant, ManyKeys keys) {
+        long[] packed = new long[keys.count()];
+        boolean hasRefused = many(tenantBytes, tenant, keys, packed);
+        return hasRefused ? Result.ofAll(packed) : Result.allAllowed(packed.length);
+    }
+
+    /** Inserts the keys, fills {@code packed}, and returns whether any key was refused. */
+    private boolean many(byte[] tenantBytes, long tenant, ManyKeys keys, long[] packed) {
         long handle = openHandle();
         try {
-            long[] packed = new long[keys.count()];
-            boolean hasRefused = checkMany(
+            return many(
                     handle,
                     tenantBytes,
                     tenant,
@@ -171,7 +177,6 @@ public final class KeyLimiter extends NativeObject {
                     keys.count(),
                     ClockReading.of(clock),
                     packed);
-            return hasRefused ? Result.ofAll(packed) : Result.allAllowed(packed.length);
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -238,6 +243,62 @@ public final class KeyLimiter extends NativeObject {
 
     private Insertion insert(byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
         return Insertion.of(one(INSERT, tenantBytes, tenant, keyBytes, key));
+    }
+
+    /**
+     * Does one {@link #insert(String, String)} for each key of a tenant, and returns the answers in
+     * the order of the keys. Otherwise it works and fails like {@link #checkMany(String, List)}.
+     */
+    public Insertion[] insertMany(String tenant, List<String> keys) {
+        return insertMany(KeyBytes.of(tenant), keys);
+    }
+
+    /** See {@link #insertMany(String, List)}. */
+    public Insertion[] insertMany(String tenant, byte[][] keys) {
+        return insertMany(KeyBytes.of(tenant), keys);
+    }
+
+    /** See {@link #insertMany(String, List)}. */
+    public Insertion[] insertMany(String tenant, long[] keys) {
+        return insertMany(KeyBytes.of(tenant), keys);
+    }
+
+    /** See {@link #insertMany(String, List)}. */
+    public Insertion[] insertMany(byte[] tenant, List<String> keys) {
+        return insertMany(tenant, tenant.length, ManyKeys.of(keys));
+    }
+
+    /** See {@link #insertMany(String, List)}. */
+    public Insertion[] insertMany(byte[] tenant, byte[][] keys) {
+        return insertMany(tenant, tenant.length, ManyKeys.of(keys));
+    }
+
+    /** See {@link #insertMany(String, List)}. */
+    public Insertion[] insertMany(byte[] tenant, long[] keys) {
+        return insertMany(tenant, tenant.length, ManyKeys.of(keys));
+    }
+
+    /** See {@link #insertMany(String, List)}. */
+    public Insertion[] insertMany(long tenant, List<String> keys) {
+        return insertMany(null, tenant, ManyKeys.of(keys));
+    }
+
+    /** See {@link #insertMany(String, List)}. */
+    public Insertion[] insertMany(long tenant, byte[][] keys) {
+        return insertMany(null, tenant, ManyKeys.of(keys));
+    }
+
+    /** See {@link #insertMany(String, List)}. */
+    public Insertion[] insertMany(long tenant, long[] keys) {
+        return insertMany(null, tenant, ManyKeys.of(keys));
+    }
+
+    private Insertion[] insertMany(byte[] tenantBytes, long tenant, ManyKeys keys) {
+        long[] packed = new long[keys.count()];
+        many(tenantBytes, tenant, keys, packed);
+        Insertion[] all = new Insertion[packed.length];
+        Arrays.setAll(all, i -> Insertion.of(packed[i]));
+        return all;
     }
 
     private long one(int operation, byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
@@ -753,11 +814,12 @@ public final class KeyLimiter extends NativeObject {
      */
     public record Result(Reason reason, Duration retryAfter) {
         private static final int REASON_BITS = 8;
+        private static final int REASON_MASK = (1 << REASON_BITS) - 1;
         private static final Reason[] REASONS = Reason.values();
         private static final Result ALLOWED = new Result(Reason.NONE, Duration.ZERO);
 
         private static Result of(long packed) {
-            Reason reason = REASONS[(int) packed & ((1 << REASON_BITS) - 1)];
+            Reason reason = REASONS[(int) packed & REASON_MASK];
             if (reason == Reason.NONE) {
                 return ALLOWED;
             }
@@ -770,11 +832,12 @@ public final class KeyLimiter extends NativeObject {
             long lastPacked = 0;
             Result last = ALLOWED;
             for (int i = 0; i < all.length; i++) {
-                if (packed[i] != 0 && packed[i] != lastPacked) {
+                boolean passes = (packed[i] & REASON_MASK) == 0;
+                if (!passes && packed[i] != lastPacked) {
                     lastPacked = packed[i];
                     last = of(lastPacked);
                 }
-                all[i] = packed[i] == 0 ? ALLOWED : last;
+                all[i] = passes ? ALLOWED : last;
             }
             return all;
         }
@@ -1019,7 +1082,7 @@ public final class KeyLimiter extends NativeObject {
             long k4,
             long nowMs);
 
-    private static native boolean checkMany(
+    private static native boolean many(
             long handle,
             byte[] tenantBytes,
             long tenant,

@@ -15,7 +15,7 @@ final class NativeEngine {
      * Raise it whenever a native signature or a packed format changes. It is compared with the
      * library's own version on loading.
      */
-    static final int ABI_VERSION = 9;
+    static final int ABI_VERSION = 10;
 
     /** Lengths of the arrays that {@link #stats} and {@link #totals} fill. */
     static final int STATS_COUNTS = 8;

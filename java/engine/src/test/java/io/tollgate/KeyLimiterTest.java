@@ -189,6 +189,28 @@ class KeyLimiterTest {
     }
 
     @Test
+    void many_keys_get_the_outcomes_of_single_inserts() {
+        long[] numbers = new Random(1).longs(2_000, 0, 1_000).toArray();
+        List<String> texts = Arrays.stream(numbers).mapToObj(n -> "é" + n).toList();
+        byte[][] bytes = texts.stream().map(text -> text.getBytes(UTF_8)).toArray(byte[][]::new);
+        try (var single = builder().keyLimit(600).build();
+                var many = builder().keyLimit(600).build()) {
+            Object[] expected =
+                    Arrays.stream(numbers).mapToObj(key -> single.insert(0, key)).toArray();
+            assertArrayEquals(expected, many.insertMany("a", numbers));
+            assertArrayEquals(expected, many.insertMany("b", texts));
+            assertArrayEquals(expected, many.insertMany("c", bytes));
+            assertArrayEquals(expected, many.insertMany(new byte[] {1}, numbers));
+            assertArrayEquals(expected, many.insertMany(new byte[] {2}, texts));
+            assertArrayEquals(expected, many.insertMany(new byte[] {3}, bytes));
+            assertArrayEquals(expected, many.insertMany(1, numbers));
+            assertArrayEquals(expected, many.insertMany(2, texts));
+            assertArrayEquals(expected, many.insertMany(3, bytes));
+            assertTrue(many.isActive("b", texts.get(0)) && many.isActive(1, numbers[0]));
+        }
+    }
+
+    @Test
     void insert_tells_whether_a_key_was_new_in_all_overloads() {
         byte[] tenant = "acme".getBytes(UTF_8);
         byte[] key = "key".getBytes(UTF_8);
