@@ -325,10 +325,9 @@ pub(crate) fn read_snapshot_file(path: &Path) -> io::Result<Vec<u8>> {
 /// only within each host, it can remove the temporary file of a running write. That write then
 /// makes a second file, which the others remove only when it is an hour old.
 ///
-/// All of the above also holds for the `save` of a filter or a limiter.
-///
-/// The calls of one process write to a path in the order in which they began. So if several threads
-/// save one engine, each must hold a lock from before its snapshot until this call has returned.
+/// All of the above also holds for the `save` of an engine, a filter or a limiter. Prefer that call,
+/// because it takes its snapshot only when its turn has come. This one cannot know the age of the
+/// bytes: the calls of one process write to a path in the order in which they began.
 ///
 /// # Errors
 /// Returns the error of the file system. The old file is unchanged then, unless only the sync of

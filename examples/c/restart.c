@@ -45,12 +45,10 @@ int main(void) {
     }
 
     /* Services also do this every few minutes. The file is replaced completely or not at all. */
-    tollgate_snapshot *snapshot = tollgate_snapshot_new(gate, now_ms());
-    status = tollgate_snapshot_write(snapshot, PATH, strlen(PATH), error, sizeof error);
+    status = tollgate_engine_save(gate, PATH, strlen(PATH), now_ms(), error, sizeof error);
     if (status != TOLLGATE_STATUS_OK) {
         fprintf(stderr, "%s\n", error);
     }
-    tollgate_snapshot_free(snapshot);
     tollgate_engine_free(gate);
     return status == TOLLGATE_STATUS_OK ? 0 : 1;
 }

@@ -15,7 +15,7 @@ int main() try {
                                       : tollgate::Engine(config);
     gate.sweep(now); // drops idle users; services also do this every few minutes
     std::puts(gate.track(gate.intern("alice", now), 4711, now).known() ? "known" : "new");
-    gate.snapshot(now).write(file); // and this
+    gate.save(file, now); // and this
 } catch (const std::exception& error) {
     std::fprintf(stderr, "%s\n", error.what());
     return 1;

@@ -24,6 +24,7 @@ use super::principal::PrincipalValue;
 use super::registry::{Rows, SlotRef};
 use super::{Engine, Label, OwnLimits};
 use crate::config::{BYTES_PER_ENGINE, Config, MAX_MEMORY_BYTES};
+use crate::file;
 use crate::memory::NameMemory;
 use crate::memory::can_allocate;
 use crate::quota::state::QuotaState;
@@ -33,6 +34,7 @@ use crate::sync::Ordering::Relaxed;
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashSet};
 use std::io;
+use std::path::Path;
 
 /// A principal that is being restored. It has a slot, and its saved keys still wait for memory.
 struct SavedPrincipal<'a> {
@@ -378,6 +380,19 @@ impl Engine {
             self.write_principal(writer, slot, &principal, window);
         });
         writer.finish().ok_or_else(|| out_of_memory("a snapshot", max_bytes))
+    }
+
+    /// Writes a snapshot to a file. To restore it, pass the result of
+    /// [`read_file`](crate::snapshot::read_file) to [`restore`](Self::restore).
+    ///
+    /// Any number of threads may save at once. A save waits for this process's earlier saves to the
+    /// path, and only then takes its snapshot, so the later one wins. The file is always whole, as
+    /// [`write_file`](crate::snapshot::write_file) explains.
+    ///
+    /// # Errors
+    /// Returns the error of the file system, or `OutOfMemory`.
+    pub fn save(&self, path: impl AsRef<Path>, now_ms: u64) -> io::Result<()> {
+        file::save(path.as_ref(), || self.try_snapshot(now_ms))
     }
 
     fn write_principal(

@@ -3,6 +3,7 @@
 use super::boundary::{borrow, borrow_slice, borrow_str, catch_panic, drop_raw, into_raw, write_output};
 use super::config::tollgate_config;
 use super::engine::tollgate_engine;
+use super::saved::save_to;
 use super::status::{attempt, tollgate_status};
 use crate::Engine;
 use crate::snapshot::{Restored, read_snapshot_file, write_file};
@@ -117,6 +118,25 @@ pub unsafe extern "C" fn tollgate_snapshot_write(
     unsafe { attempt(snapshot, write) }
 }
 
+/// Takes a snapshot and writes it into a file, like tollgate_snapshot_write. Of two saves to one
+/// path, the later one wins. Returns TOLLGATE_STATUS_FULL if the system has no memory for it.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_engine_save(
+    engine: *const tollgate_engine,
+    path: *const c_char,
+    path_length: usize,
+    now_ms: u64,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
+    // SAFETY: NULL, live, readable or writable, by the caller's promise.
+    unsafe {
+        attempt(engine, |engine| {
+            save_to(|path| engine.0.save(path, now_ms), path, path_length, error, error_capacity)
+        })
+    }
+}
+
 /// Where a restore's results go.
 struct Outputs {
     engine: *mut *mut tollgate_engine,
@@ -205,7 +225,7 @@ pub unsafe extern "C" fn tollgate_engine_restore(
     })
 }
 
-/// Creates an engine from a file that tollgate_snapshot_write wrote. This is like
+/// Creates an engine from a file that tollgate_engine_save wrote. This is like
 /// tollgate_engine_restore, but returns TOLLGATE_STATUS_IO if the file can't be read.
 #[allow(clippy::too_many_arguments, reason = "C has no strings and no results: two of them take four")]
 #[unsafe(no_mangle)]

@@ -2,7 +2,6 @@
 
 use super::boundary::{JavaException, call_with_env, to_jlong, to_time_ms, try_borrow_handle};
 use super::closable::{engine_into_handle, open};
-use crate::file;
 use crate::snapshot::{out_of_memory, read_snapshot_file};
 use crate::{Config, Engine};
 use jni::objects::{JByteArray, JClass, JLongArray, JString};
@@ -57,7 +56,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_writeSnapshot<'frame>(
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let engine = unsafe { open(handle) }?;
         let path = path.try_to_string(env)?;
-        let written = file::save(Path::new(&path), || engine.try_snapshot(to_time_ms(now_ms)));
+        let written = engine.save(&path, to_time_ms(now_ms));
         written.map_err(|failed| JavaException::Io(format!("{path}: {failed}")))
     });
 }

@@ -139,6 +139,7 @@ static void restarts(const tollgate_config *config, const tollgate_engine *engin
           TOLLGATE_STATUS_DAMAGED);
 
     SUCCEEDS(tollgate_snapshot_write(snapshot, path, strlen(path), text, sizeof text));
+    SUCCEEDS(tollgate_engine_save(engine, path, strlen(path), now, text, sizeof text));
     SUCCEEDS(tollgate_engine_restore_file(config, path, strlen(path), now, &again, NULL, text, sizeof text));
     tollgate_engine_free(again);
     CHECK(remove(path) == 0);

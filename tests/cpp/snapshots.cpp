@@ -74,6 +74,9 @@ void throwing() {
     check_all_known(Engine::restore({}, snapshot.bytes(), 2ms).engine);
     check_all_known(Engine::restore_file({}, path, 2ms).engine);
     CHECK(std::remove(path.c_str()) == 0);
+    engine.save(path, 1ms);
+    check_all_known(Engine::restore_file({}, path, 2ms).engine);
+    CHECK(std::remove(path.c_str()) == 0);
 }
 #endif
 

@@ -611,7 +611,8 @@ public final class Tollgate extends NativeObject {
     /**
      * Writes a {@link #snapshot} into a file that only its owner can read, in place of an older
      * one. On Windows, it gets its folder's permissions instead. Whenever the process stops, the
-     * file holds either the old snapshot or the new one, whole.
+     * file holds either the old snapshot or the new one, whole. Any number of threads may call this
+     * at once, and the later call wins.
      *
      * @throws IOException names the file and says why. The old file is unchanged then, unless only
      *     the sync of its folder failed
