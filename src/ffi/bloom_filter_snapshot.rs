@@ -1,10 +1,10 @@
 //! Saves a filter to memory or a file, and restores it.
 
 use super::bloom_filter::{builder, tollgate_bloom_filter};
-use super::boundary::{borrow_slice, borrow_str, call_or, catch_panic, into_raw};
+use super::boundary::{borrow_slice, borrow_str, call_or, catch_panic};
 use super::clock::tollgate_clock;
 use super::saved::{give_restored, save_to};
-use super::snapshot::tollgate_snapshot;
+use super::snapshot::{give_snapshot, tollgate_snapshot};
 use super::status::{attempt, tollgate_status};
 use std::os::raw::{c_char, c_void};
 use std::ptr;
@@ -18,11 +18,8 @@ use std::ptr;
 pub unsafe extern "C" fn tollgate_bloom_filter_snapshot_new(
     filter: *const tollgate_bloom_filter,
 ) -> *mut tollgate_snapshot {
-    let snapshot = |filter: &tollgate_bloom_filter| {
-        filter.0.snapshot().map_or(ptr::null_mut(), |bytes| into_raw(tollgate_snapshot(bytes)))
-    };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { call_or(filter, ptr::null_mut(), snapshot) }
+    unsafe { call_or(filter, ptr::null_mut(), |filter| give_snapshot(|| filter.0.snapshot())) }
 }
 
 /// Takes a snapshot and writes it into a file, like tollgate_snapshot_write. Of two saves to one

@@ -1,10 +1,10 @@
 //! Saves a limiter to memory or a file, and restores it.
 
-use super::boundary::{borrow_slice, borrow_str, call_or, into_raw, write_output};
+use super::boundary::{borrow_slice, borrow_str, call_or, write_output};
 use super::limiter::tollgate_key_limiter;
 use super::limiter_config::tollgate_key_limiter_config;
 use super::saved::{give_restored, save_to};
-use super::snapshot::{tollgate_restored, tollgate_snapshot};
+use super::snapshot::{give_snapshot, tollgate_restored, tollgate_snapshot};
 use super::status::{attempt, tollgate_status};
 use std::os::raw::c_char;
 use std::ptr;
@@ -18,11 +18,8 @@ use std::ptr;
 pub unsafe extern "C" fn tollgate_key_limiter_snapshot_new(
     limiter: *const tollgate_key_limiter,
 ) -> *mut tollgate_snapshot {
-    let snapshot = |limiter: &tollgate_key_limiter| {
-        limiter.0.snapshot().map_or(ptr::null_mut(), |bytes| into_raw(tollgate_snapshot(bytes)))
-    };
     // SAFETY: NULL or live, by the caller's promise.
-    unsafe { call_or(limiter, ptr::null_mut(), snapshot) }
+    unsafe { call_or(limiter, ptr::null_mut(), |limiter| give_snapshot(|| limiter.0.snapshot())) }
 }
 
 /// Takes a snapshot and writes it into a file, like tollgate_snapshot_write. Of two saves to one

@@ -1,21 +1,33 @@
 //! Saves what an engine remembers to memory or a file, and restores it.
 
-use super::boundary::{borrow, borrow_slice, borrow_str, catch_panic, drop_raw, into_raw, write_output};
+use super::boundary::{
+    borrow, borrow_slice, borrow_str, call_or, catch_panic, drop_raw, into_raw, write_output,
+};
 use super::config::tollgate_config;
 use super::engine::tollgate_engine;
 use super::saved::save_to;
 use super::status::{attempt, tollgate_status};
 use crate::Engine;
-use crate::snapshot::{Restored, read_snapshot_file, write_file};
+use crate::file::{self, Stamp};
+use crate::snapshot::{Restored, read_snapshot_file};
 use std::fmt::Display;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::os::raw::c_char;
 use std::path::Path;
 use std::ptr;
 
 /// What an engine, a filter or a limiter remembered at one moment, as bytes. It never changes, so
 /// any number of threads may read it.
-pub struct tollgate_snapshot(pub(super) Vec<u8>);
+pub struct tollgate_snapshot {
+    bytes: Vec<u8>,
+    stamp: Stamp,
+}
+
+/// Takes a snapshot with `take`, and gives it to the caller. Returns NULL if that fails.
+pub(super) fn give_snapshot(take: impl FnOnce() -> io::Result<Vec<u8>>) -> *mut tollgate_snapshot {
+    let stamp = Stamp::new();
+    take().map_or(ptr::null_mut(), |bytes| into_raw(tollgate_snapshot { bytes, stamp }))
+}
 
 /// What a restore kept, and what it left out.
 #[repr(C)]
@@ -53,11 +65,8 @@ pub unsafe extern "C" fn tollgate_snapshot_new(
     engine: *const tollgate_engine,
     now_ms: u64,
 ) -> *mut tollgate_snapshot {
-    catch_panic(ptr::null_mut(), || {
-        // SAFETY: NULL or live, by the caller's promise.
-        let bytes = unsafe { borrow(engine) }.and_then(|engine| engine.0.try_snapshot(now_ms).ok());
-        bytes.map_or(ptr::null_mut(), |bytes| into_raw(tollgate_snapshot(bytes)))
-    })
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { call_or(engine, ptr::null_mut(), |engine| give_snapshot(|| engine.0.try_snapshot(now_ms))) }
 }
 
 /// Frees a snapshot. NULL does nothing.
@@ -78,16 +87,16 @@ pub unsafe extern "C" fn tollgate_snapshot_bytes(
         // SAFETY: NULL or live, by the caller's promise.
         let held = unsafe { borrow(snapshot) };
         // SAFETY: NULL or writable, by the caller's promise.
-        let written = unsafe { write_output(length, held.map_or(0, |snapshot| snapshot.0.len())) };
-        held.filter(|_| written).map_or(ptr::null(), |snapshot| snapshot.0.as_ptr())
+        let written = unsafe { write_output(length, held.map_or(0, |snapshot| snapshot.bytes.len())) };
+        held.filter(|_| written).map_or(ptr::null(), |snapshot| snapshot.bytes.as_ptr())
     })
 }
 
 /// Writes a snapshot into a file, in place of an older one.
 ///
-/// The file is always whole, whoever else writes to it and whenever a writer is killed. The calls
-/// of one process write to a path in the order in which they began. So if several threads save one
-/// engine, each must hold a lock from before its snapshot until this call has returned.
+/// The file is always whole, whoever else writes to it and whenever a writer is killed. If this
+/// process has written a newer snapshot to the path, returns TOLLGATE_STATUS_IO, and that one
+/// stays. The _save functions never fail for this reason.
 ///
 /// After TOLLGATE_STATUS_IO the error text says why. The old file is unchanged then, unless only
 /// the sync of its folder failed.
@@ -105,7 +114,7 @@ pub unsafe extern "C" fn tollgate_snapshot_write(
             Ok(path) => path,
             Err(problem) => return problem.into(),
         };
-        match write_file(Path::new(path), &snapshot.0) {
+        match file::save_held(Path::new(path), &snapshot.bytes, &snapshot.stamp) {
             Ok(()) => tollgate_status::Ok,
             Err(failed) => {
                 let why = format!("{path}: {failed}");

@@ -12,6 +12,8 @@
 //! that the storage lacks.
 
 mod advice;
+mod shared_list;
+mod stamp;
 #[cfg(all(test, unix, not(tollgate_loom)))]
 mod tests;
 mod turn;
@@ -20,6 +22,9 @@ mod windows;
 #[cfg(all(test, windows))]
 mod windows_tests;
 
+pub(crate) use stamp::Stamp;
+
+use crate::sync::next_serial;
 use std::ffi::{OsStr, OsString};
 use std::fs::{self, DirEntry, File};
 use std::hash::{BuildHasher, RandomState};
@@ -107,13 +112,31 @@ pub(crate) fn read_if_it_begins_with(magic: &[u8], path: &Path) -> io::Result<Ve
 pub(crate) fn save<B: AsRef<[u8]>>(path: &Path, snapshot: impl FnOnce() -> io::Result<B>) -> io::Result<()> {
     let target = Target::of(path)?;
     let _turn = Turn::wait_for(target.path());
-    let snapshot = snapshot()?;
+    let serial = next_serial();
+    write(&target, snapshot()?.as_ref(), serial)
+}
+
+/// Writes a snapshot that was taken earlier. Fails if this process has written a newer one to the
+/// path meanwhile.
+#[cfg_attr(any(not(feature = "ffi"), tollgate_loom), allow(dead_code, reason = "only C holds snapshots"))]
+pub(crate) fn save_held(path: &Path, snapshot: &[u8], stamp: &Stamp) -> io::Result<()> {
+    let target = Target::of(path)?;
+    let _turn = Turn::wait_for(target.path());
+    if stamp.is_older_than(&target.path()) {
+        return Err(io::Error::other("this process has written a newer snapshot there; that one stays"));
+    }
+    write(&target, snapshot, stamp.serial)
+}
+
+/// Replaces the file with the snapshot that has this serial number. The caller must have the turn.
+fn write(target: &Target, snapshot: &[u8], serial: u64) -> io::Result<()> {
     // First, because the leftovers may have filled the disk.
     target.remove_leftovers();
-    match target.replace(snapshot.as_ref(), FIRST_SUFFIX) {
-        Err(error) if is_removed(&error) => target.replace(snapshot.as_ref(), SECOND_SUFFIX)?,
+    match target.replace(snapshot, FIRST_SUFFIX) {
+        Err(error) if is_removed(&error) => target.replace(snapshot, SECOND_SUFFIX)?,
         replaced => replaced?,
     }
+    stamp::note_written(serial, &target.path());
     match disk("sync folder").and_then(|()| open_folder(&target.folder)?.sync_all()) {
         // A folder can be writable but not readable.
         Err(error) if is_unsupported(&error) || error.kind() == ErrorKind::PermissionDenied => Ok(()),

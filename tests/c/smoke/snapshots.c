@@ -1,7 +1,44 @@
 /* Snapshots of an engine, in memory and in a file. */
 #include "check.h"
 
-int test_snapshots(void) {
+/* A timer has taken its snapshot, and then a shutdown saves a new limit first. */
+static int an_older_snapshot_does_not_replace_a_newer_one(bool is_saved) {
+    const char *path = getenv("TOLLGATE_SMOKE_FILE");
+    const size_t length = strlen(path);
+    char error[4096] = "", other[4096];
+    uint64_t limit = 1;
+    tollgate_principal *blocked = NULL;
+    tollgate_engine *engine = twin(true, 100.0), *back = NULL;
+    tollgate_config *config = tollgate_config_new();
+    tollgate_snapshot *older = tollgate_snapshot_new(engine, 0);
+    CHECK(tollgate_snapshot_write(older, path, length, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_snapshot_write(older, path, length, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_set_key_limit(engine, NAME("blocked"), 0, 0) == TOLLGATE_STATUS_OK);
+    tollgate_snapshot *newer = tollgate_snapshot_new(engine, 0);
+    CHECK((is_saved ? tollgate_engine_save(engine, path, length, 0, NULL, 0)
+                    : tollgate_snapshot_write(newer, path, length, NULL, 0)) == TOLLGATE_STATUS_OK);
+    tollgate_snapshot_free(newer);
+
+    CHECK(tollgate_snapshot_write(older, path, length, error, sizeof error) == TOLLGATE_STATUS_IO);
+    CHECK(strstr(error, "a newer snapshot") != NULL);
+    CHECK(tollgate_engine_restore_file(config, path, length, 0, &back, NULL, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_intern(back, NAME("blocked"), 0, &blocked) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_read_key_limit(back, blocked, &limit) == TOLLGATE_STATUS_OK && limit == 0);
+
+    CHECK(snprintf(other, sizeof other, "%s.older", path) < (int)sizeof other);
+    CHECK(tollgate_snapshot_write(older, other, strlen(other), NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(remove(other) == 0 && remove(path) == 0);
+    CHECK(tollgate_engine_save(NULL, path, length, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_engine_save(engine, NAME("/nowhere/at/all"), 0, NULL, 0) == TOLLGATE_STATUS_IO);
+    tollgate_snapshot_free(older);
+    tollgate_principal_free(blocked);
+    tollgate_engine_free(back);
+    tollgate_engine_free(engine);
+    tollgate_config_free(config);
+    return 0;
+}
+
+static int in_memory_and_in_a_file(void) {
     char error[200] = "";
     tollgate_engine *engine = NULL, *back = NULL;
     tollgate_restored restored;
@@ -61,4 +98,9 @@ int test_snapshots(void) {
     tollgate_engine_free(engine);
     tollgate_config_free(config);
     return 0;
+}
+
+int test_snapshots(void) {
+    return in_memory_and_in_a_file() || an_older_snapshot_does_not_replace_a_newer_one(false) ||
+           an_older_snapshot_does_not_replace_a_newer_one(true);
 }
