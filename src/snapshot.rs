@@ -137,6 +137,16 @@ pub struct Restored {
     /// Layers that were left out, because they have expired under the new window or for lack of
     /// memory. A period under a key limit counts if it has lost any keys.
     pub layers_left_out: u64,
+    /// Active keys that were left out, with their principal or for lack of memory. They are new
+    /// again. The count is exact under a key limit, and an estimate for keys in Bloom filters.
+    pub keys_left_out: u64,
+}
+
+impl Restored {
+    /// Adds to the keys that were left out. It saturates, because a saved count may be any number.
+    pub(crate) fn leave_out_keys(&mut self, keys: u64) {
+        self.keys_left_out = self.keys_left_out.saturating_add(keys);
+    }
 }
 
 /// The numbers with which a snapshot begins.

@@ -205,7 +205,7 @@ impl Engine {
     }
 
     /// Restores as many of the principals' keys as fit into the free memory, and then adds the
-    /// principals to the engine. Counts the kept and the dropped layers in `restored`.
+    /// principals to the engine. Counts what is kept and what is left out in `restored`.
     fn fill_and_insert(
         &mut self,
         mut principals: Vec<SavedPrincipal<'_>>,
@@ -218,6 +218,7 @@ impl Engine {
             let whole = keys.layers_in(*parts);
             restored.layers += whole as u64;
             restored.layers_left_out += (keys.layers() - whole) as u64;
+            restored.leave_out_keys(keys.keys_beyond(*parts));
             principal.keys = keys.restore(*parts, head, window, &self.budget)?;
         }
         self.reserve_tables(&mut principals, window)?;
@@ -312,6 +313,7 @@ impl Engine {
                 let counts = [admitted, throttled, re_recorded, ghost_hits];
                 self.dropped_counts.iter().zip(counts).for_each(|(sum, count)| sum.store(count, Relaxed));
                 progress.restored.layers_left_out += keys.layers() as u64;
+                progress.restored.leave_out_keys(keys.live_keys(window));
             }
             return Some(None);
         }
@@ -330,6 +332,7 @@ impl Engine {
             }
             restored.principals_left_out += u64::from(!is_expired);
             restored.layers_left_out += keys.layers() as u64;
+            restored.leave_out_keys(keys.live_keys(window));
             return Some(None);
         };
         restored.principals += 1;

@@ -42,6 +42,9 @@ pub struct tollgate_restored {
     /// Layers that were left out, because they have expired under the new window or for lack of
     /// memory.
     pub layers_left_out: u64,
+    /// Active keys that were left out, with their principal or for lack of memory. They are new
+    /// again. The count is exact under a key limit, and an estimate for keys in Bloom filters.
+    pub keys_left_out: u64,
 }
 
 impl From<Restored> for tollgate_restored {
@@ -51,6 +54,7 @@ impl From<Restored> for tollgate_restored {
             layers: restored.layers,
             principals_left_out: restored.principals_left_out,
             layers_left_out: restored.layers_left_out,
+            keys_left_out: restored.keys_left_out,
         }
     }
 }

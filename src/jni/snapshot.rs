@@ -82,8 +82,13 @@ fn restore(
 ) -> Result<jlong, JavaException> {
     let (engine, restored) = Engine::try_restore(config.clone(), snapshot, to_time_ms(now_ms))
         .map_err(|failed| JavaException::Io(failed.to_string()))?;
-    let numbers =
-        [restored.principals, restored.layers, restored.principals_left_out, restored.layers_left_out];
+    let numbers = [
+        restored.principals,
+        restored.layers,
+        restored.principals_left_out,
+        restored.layers_left_out,
+        restored.keys_left_out,
+    ];
     counts.set_region(env, 0, &numbers.map(to_jlong))?;
     Ok(engine_into_handle(engine))
 }

@@ -112,7 +112,7 @@ void a_file_may_be_missing_but_not_damaged(const std::string& path) {
     const auto again = must(KeyLimiter::try_restore_file(one_key(), path));
     CHECK(!again.check("alice", 2) && again.check("alice", 1));
     const auto smaller = must(KeyLimiter::try_restore(one_key().max_tenants(1), must(again.try_snapshot()).bytes()));
-    CHECK(smaller.restored().principals_left_out == 1);
+    CHECK(smaller.restored().principals_left_out == 1 && smaller.restored().keys_left_out == 1);
 
     CHECK(fails(KeyLimiter::try_restore_file({}, path), Status::OutOfRange, "key_limit"));
     CHECK(fails(KeyLimiter::try_restore_file(one_key(), path + "/below"), Status::Io, path + "/below: "));

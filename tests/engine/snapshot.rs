@@ -393,6 +393,36 @@ fn what_does_not_fit_is_left_out_and_counted() {
     assert!(after.totals(0).memory_bytes <= 1 << 20);
 }
 
+/// The principals have their keys in an exact set or a small table, and in several periods.
+#[test]
+fn a_restore_counts_the_active_keys_that_it_leaves_out() {
+    for key_limit in [None, Some(1_000_000)] {
+        let settings = || builder().default_key_limit(key_limit);
+        let before = engine(settings());
+        for period in 0..5 {
+            let now = period * PERIOD;
+            for (name, keys) in [("large", 200_000), ("medium", 500), ("small", 10)] {
+                admit(&before, &before.intern(name, now), period * keys..(period + 1) * keys, now);
+            }
+        }
+        let bytes = before.snapshot(HOUR);
+        let left_out = |settings: ConfigBuilder, now| {
+            let (after, restored) = restore(settings, &bytes, now);
+            let lost = before.totals(now).stats.live_pids - after.totals(now).stats.live_pids;
+            assert_eq!(restored.keys_left_out, lost, "key limit {key_limit:?}, at {now} ms");
+            lost
+        };
+        // Keys that expire before the restore are not left out.
+        for now in [HOUR, HOUR + PERIOD] {
+            assert_eq!(left_out(settings(), now), 0);
+            assert!(left_out(settings().max_memory_bytes(1 << 20), now) > 0);
+            assert!(left_out(settings().max_principals(2), now) > 0);
+            assert!(left_out(settings().max_principals(1), now) > 0);
+        }
+        assert_eq!(left_out(settings().max_principals(1), 3 * HOUR), 0);
+    }
+}
+
 /// Timers save beside a thread that sets a limit and saves it.
 #[test]
 fn an_older_save_never_replaces_a_newer_one() {

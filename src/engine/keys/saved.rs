@@ -105,6 +105,23 @@ impl<'a> SavedKeys<'a> {
         slices / SLICES_PER_PERIOD + (parts - slices)
     }
 
+    /// Returns the number of live keys that a restore of the first `parts` parts leaves out.
+    pub(crate) fn keys_beyond(&self, parts: usize) -> u64 {
+        let slices = parts.min(self.live_slices);
+        let is_cut = slices < self.live_slices;
+        let of_table =
+            if is_cut { self.table.keys_in(self.live_slices) - self.table.keys_in(slices) } else { 0 };
+        let left_out = self.layers[..self.live_parts - self.live_slices].iter().skip(parts - slices);
+        left_out.fold(of_table, |sum, layer| sum.saturating_add(layer.counts.held()))
+    }
+
+    /// Returns the number of all live keys, including those that belong to no part.
+    pub(crate) fn live_keys(&self, window: Window) -> u64 {
+        let of_set = self.set.entries().filter(|&(_, recorded_ms)| window.is_live(recorded_ms)).count();
+        let prepaid_slices = if self.table.is_prepaid() { self.table.live_slices(window) } else { 0 };
+        self.keys_beyond(0).saturating_add(of_set as u64 + self.table.keys_in(prepaid_slices))
+    }
+
     pub(crate) fn has_layers(&self) -> bool {
         !self.layers.is_empty()
     }

@@ -240,6 +240,19 @@ extern "system" fn Java_io_tollgate_KeyLimiter_tenantsLeftOut<'frame>(
 }
 
 #[unsafe(no_mangle)]
+extern "system" fn Java_io_tollgate_KeyLimiter_keysLeftOut<'frame>(
+    mut env: EnvUnowned<'frame>,
+    _: JClass<'frame>,
+    handle: jlong,
+) -> jlong {
+    call_lazy_env(&mut env, |_| {
+        // SAFETY: 0 or live; see src/jni/boundary.rs.
+        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+        Ok(to_jlong(limiter.restored().keys_left_out))
+    })
+}
+
+#[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_KeyLimiter_memoryBytes<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,

@@ -58,6 +58,7 @@ static int in_memory_and_in_a_file(void) {
     CHECK(tollgate_engine_restore(config, bytes, length, 2, &back, &restored, error, sizeof error) ==
           TOLLGATE_STATUS_OK);
     CHECK(restored.principals == 1 && restored.layers >= 1 && restored.layers_left_out == 0);
+    CHECK(restored.keys_left_out == 0);
     tollgate_principal_free(erin);
     CHECK(tollgate_intern(back, NAME("erin"), 2, &erin) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(back, erin, 499, 2)) == TOLLGATE_KIND_KNOWN);

@@ -158,6 +158,11 @@ impl<'a> SavedTable<'a> {
             * SLICES_PER_PERIOD
     }
 
+    /// Returns the number of keys in the newest `slices` slices.
+    pub(crate) fn keys_in(&self, slices: usize) -> u64 {
+        self.pages.iter().map(|page| page.keys(slices).count() as u64).sum()
+    }
+
     /// Returns the bytes that each live slice adds to the memory that the table must reserve.
     /// Restoring the newest `n` slices takes the sum of the first `n` numbers.
     pub(crate) fn slice_bytes(&self, window: Window) -> Vec<u64> {

@@ -754,6 +754,19 @@ public final class KeyLimiter extends NativeObject {
     }
 
     /**
+     * Returns how many active keys found no room in the restore that created this limiter, or 0.
+     * They are new again. The count includes the keys of {@link #tenantsLeftOut}.
+     */
+    public long keysLeftOut() {
+        long handle = openHandle();
+        try {
+            return keysLeftOut(handle);
+        } finally {
+            Reference.reachabilityFence(this);
+        }
+    }
+
+    /**
      * Returns the bytes that count against {@link Builder#maxMemoryBytes} now.
      *
      * <p>This call can be slow, because it first does the cleanup of {@link #tenants}.
@@ -1006,6 +1019,7 @@ public final class KeyLimiter extends NativeObject {
          *
          * <p>The time since the snapshot counts, so keys expire and quotas refill while a program
          * is down. That time is measured by the system's date, or else by the replaced clock.
+         * {@link KeyLimiter#keysLeftOut} counts the keys that do not fit into the new settings.
          *
          * @throws IOException if the bytes are cut, damaged or no snapshot of a limiter, or if the
          *     system has no memory for the limiter
@@ -1130,6 +1144,8 @@ public final class KeyLimiter extends NativeObject {
     private static native long tenants(long handle);
 
     private static native long tenantsLeftOut(long handle);
+
+    private static native long keysLeftOut(long handle);
 
     private static native long memoryBytes(long handle);
 

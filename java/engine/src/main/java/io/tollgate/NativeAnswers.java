@@ -42,7 +42,7 @@ final class NativeAnswers {
 
     /** @param counts what a restore has filled in */
     static Restored restored(Tollgate engine, long[] counts) {
-        return new Restored(engine, counts[0], counts[1], counts[2], counts[3]);
+        return new Restored(engine, counts[0], counts[1], counts[2], counts[3], counts[4]);
     }
 
     /** Nobody waits because of an internal error. */

@@ -24,7 +24,7 @@ final class NativeEngine {
     static final int TOTALS_COUNTS = STATS_COUNTS + 5;
 
     /** Length of the array that a restore fills. */
-    static final int RESTORED_COUNTS = 4;
+    static final int RESTORED_COUNTS = 5;
 
     /** The engine counts no more of a principal's sources. */
     static final int MAX_SOURCES = 64;

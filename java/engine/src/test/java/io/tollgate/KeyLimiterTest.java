@@ -20,6 +20,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -195,8 +196,9 @@ class KeyLimiterTest {
         byte[][] bytes = texts.stream().map(text -> text.getBytes(UTF_8)).toArray(byte[][]::new);
         try (var single = builder().keyLimit(600).build();
                 var many = builder().keyLimit(600).build()) {
-            Object[] expected =
-                    Arrays.stream(numbers).mapToObj(key -> single.insert(0, key)).toArray();
+            Object[] expected = Arrays.stream(numbers)
+                    .mapToObj(key -> single.insert(0, key))
+                    .toArray();
             assertArrayEquals(expected, many.insertMany("a", numbers));
             assertArrayEquals(expected, many.insertMany("b", texts));
             assertArrayEquals(expected, many.insertMany("c", bytes));
@@ -342,6 +344,19 @@ class KeyLimiterTest {
             assertEquals(Reason.MEMORY, result.reason());
             assertEquals(2, limiter.refusedForRoom());
             assertTrue(limiter.memoryBytes() > 1 << 18 && limiter.memoryBytes() <= 1 << 20);
+        }
+    }
+
+    @Test
+    void a_restore_into_less_memory_counts_the_keys_left_out() throws Exception {
+        try (var saved = builder().keyLimit(200_000).build()) {
+            saved.checkMany("acme", LongStream.range(0, 200_000).toArray());
+            try (var limiter =
+                    builder().keyLimit(200_000).maxMemoryBytes(1 << 20).restore(saved.snapshot())) {
+                assertTrue(limiter.keysLeftOut() > 0 && limiter.tenantsLeftOut() == 0);
+                assertEquals(200_000, limiter.usage("acme").activeKeys() + limiter.keysLeftOut());
+            }
+            assertEquals(0, saved.keysLeftOut());
         }
     }
 

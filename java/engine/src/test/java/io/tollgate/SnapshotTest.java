@@ -35,7 +35,7 @@ class SnapshotTest {
     private static void assertKnowsAll(Restored restored, Tollgate old) {
         try (Tollgate gate = restored.engine()) {
             TollgateStats before = old.totals(0).stats();
-            assertEquals(new Restored(gate, 2, before.layers(), 0, 0), restored);
+            assertEquals(new Restored(gate, 2, before.layers(), 0, 0, 0), restored);
             Principal alice = gate.intern("alice", 2_000);
             assertEquals(before.admitted(), gate.stats(alice, 2_000).admitted());
             for (int key = 0; key < KEYS; key++) {
@@ -82,6 +82,8 @@ class SnapshotTest {
             Restored restored = Tollgate.restore(settings().maxPrincipals(1).build(), old.snapshot(0), 0);
             assertEquals(1, restored.principals());
             assertEquals(1, restored.principalsLeftOut());
+            long kept = restored.engine().totals(0).stats().livePids();
+            assertEquals(old.totals(0).stats().livePids() - kept, restored.keysLeftOut());
         }
     }
 
