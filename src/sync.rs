@@ -8,6 +8,8 @@
 #[cfg(all(feature = "jni", not(tollgate_loom)))]
 pub(crate) use std::sync::atomic::compiler_fence;
 pub(crate) use std::sync::{Arc, OnceLock};
+#[cfg(all(feature = "jni", not(tollgate_loom)))]
+pub(crate) use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The two counts that an `Arc` allocates beside its value.
 pub(crate) const ARC_BYTES: u64 = 2 * size_of::<usize>() as u64;

@@ -3,14 +3,15 @@
 //!
 //! A *handle* is the address of a boxed Rust object, which Java keeps in a `long`. [`into_handle`]
 //! creates it, and [`drop_handle`] frees the object once. `NativeObject.java` keeps the handle's
-//! owner reachable during every call and frees it from a Cleaner, so no call can see a freed
-//! handle.
+//! owner reachable during every call, and frees the handle only once the owner is unreachable. So
+//! no call can see a freed handle.
 //!
 //! Java has no unsigned numbers. IDs keep their bits. Java rejects a negative time. A negative
 //! setting is rejected, and the error shows the number that Java passed. A result that is too large
 //! for its Java type saturates.
 
-use crate::ffi::boundary::{self as ffi, catch_panic};
+pub(super) use super::handles::{drop_handle, into_handle};
+use crate::ffi::boundary as ffi;
 use crate::rate::Charge;
 use crate::{ConfigError, ForgetError};
 use jni::errors::{Error, ErrorPolicy};
@@ -158,24 +159,6 @@ pub(super) fn call_lazy_env<T: Default>(
         Ok(Err(exception)) => call_with_env(env, |_| Err(exception)),
         Err(panic) => call_with_env(env, |_| resume_unwind(panic)),
     }
-}
-
-/// Moves `object` to the heap and returns its handle. Java owns the object until it passes the
-/// handle to [`drop_handle`].
-pub(super) fn into_handle<T>(object: T) -> jlong {
-    ffi::into_raw(object) as jlong
-}
-
-/// Drops the object that `handle` refers to, and catches any panic. Does nothing for 0.
-///
-/// # Safety
-/// `handle` is 0, or came from [`into_handle`] with the same `T`, was not dropped yet, and nobody
-/// uses it any more.
-pub(super) unsafe fn drop_handle<T>(handle: jlong) {
-    catch_panic((), || {
-        // SAFETY: this function's own contract.
-        unsafe { ffi::drop_raw(handle as *mut T) };
-    });
 }
 
 /// Returns the object that `handle` refers to, or `None` for 0.

@@ -30,8 +30,8 @@ extern "system" fn Java_io_tollgate_DispatchEstimator_makeStartingAt<'frame>(
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_DispatchEstimator_free(_: Unused, _: Unused, handle: jlong) {
-    // SAFETY: 0, or from `make` or `makeStartingAt`, and the Cleaner that calls this runs once,
-    // when no call can be under way.
+    // SAFETY: 0, or from `make` or `makeStartingAt`, and Java calls this once, when no call can be
+    // under way.
     unsafe { drop_handle::<DispatchEstimator>(handle) };
 }
 

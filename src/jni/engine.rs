@@ -47,8 +47,8 @@ extern "system" fn Java_io_tollgate_NativeEngine_create<'frame>(
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_NativeEngine_free(_: Unused, _: Unused, handle: jlong) {
-    // SAFETY: 0, or from `create` or a restore, and the Cleaner that calls this runs once, when no
-    // call can be under way.
+    // SAFETY: 0, or from `create` or a restore, and Java calls this once, when no call can be under
+    // way.
     unsafe { drop_handle::<Closable>(handle) };
 }
 

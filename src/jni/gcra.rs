@@ -23,8 +23,7 @@ extern "system" fn Java_io_tollgate_Gcra_make<'frame>(
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_Gcra_free(_: Unused, _: Unused, handle: jlong) {
-    // SAFETY: 0, or from `make`, and the Cleaner that calls this runs once, when no call can be
-    // under way.
+    // SAFETY: 0, or from `make`, and Java calls this once, when no call can be under way.
     unsafe { drop_handle::<Gcra>(handle) };
 }
 

@@ -16,6 +16,7 @@ mod config;
 mod dispatch;
 mod engine;
 mod gcra;
+mod handles;
 mod key;
 mod many;
 mod principal;

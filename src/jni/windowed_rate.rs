@@ -40,8 +40,7 @@ extern "system" fn Java_io_tollgate_WindowedRate_make<'frame>(
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_WindowedRate_free(_: Unused, _: Unused, handle: jlong) {
-    // SAFETY: 0, or from `make`, and the Cleaner that calls this runs once, when no call can be
-    // under way.
+    // SAFETY: 0, or from `make`, and Java calls this once, when no call can be under way.
     unsafe { drop_handle::<WindowedRate>(handle) };
 }
 

@@ -90,8 +90,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_restore<'frame>(
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_LayeredBloomFilter_free(_: Unused, _: Unused, handle: jlong) {
-    // SAFETY: 0, or from `restore`, and the Cleaner that calls this runs once, when no call can be
-    // under way.
+    // SAFETY: 0, or from `restore`, and Java calls this once, when no call can be under way.
     unsafe { drop_handle::<Closable<LayeredBloomFilter>>(handle) };
 }
 

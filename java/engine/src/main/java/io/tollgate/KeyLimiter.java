@@ -32,7 +32,7 @@ import java.util.function.BiConsumer;
  *
  * <p>After {@link #close} calls throw {@link IllegalStateException}, and calls under way end as
  * usual. The native memory is freed with the last of them. Without {@code close}, the next new
- * object of this library frees it once this one is unreachable.
+ * object of this library frees it once this one is unreachable. It also goes with the class loader.
  * A call throws {@link TollgateNativeException} after an internal error.
  */
 public final class KeyLimiter extends NativeObject {

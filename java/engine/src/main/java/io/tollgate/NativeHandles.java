@@ -17,7 +17,8 @@ import java.util.function.LongConsumer;
  *
  * <p>Each new object frees the addresses of those that have become unreachable. A thread for that,
  * such as a {@code Cleaner}, would keep this class's loader alive. An application with an object in
- * a static field could then never be unloaded.
+ * a static field could then never be unloaded. The native library frees what is left when the JVM
+ * unloads it: see src/jni/handles.rs.
  *
  * <p>Bounded: the table has at most twice as many slots as objects were ever alive at once.
  */

@@ -30,7 +30,7 @@ import java.util.Objects;
  *
  * <p>After {@link #close} calls throw {@link IllegalStateException}, and calls under way end as
  * usual. The native memory is freed with the last of them. Without {@code close}, the next new
- * object of this library frees it once this one is unreachable.
+ * object of this library frees it once this one is unreachable. It also goes with the class loader.
  * No call writes to shared memory on the Java side.
  */
 public final class Tollgate extends NativeObject {

@@ -47,8 +47,9 @@
  *
  * <p>The engine is native code, from this jar or from a given file; see
  * {@link io.tollgate.TollgateConfig}. The library stays mapped (0.8 MB) until the threads that
- * called it have ended. So a program that loads this jar in one class loader after another, from
- * threads that live on, adds a mapping each time. The library finds its classes by their names, so
- * a shaded jar must not relocate this package.
+ * called it have ended. That includes the JVM's own thread that frees the objects which an unloaded
+ * application has not closed. So a program that loads this jar in one class loader after another
+ * can add a mapping each time. The library finds its classes by their names, so a shaded jar must
+ * not relocate this package.
  */
 package io.tollgate;
