@@ -22,15 +22,20 @@ mod fences {
         pub static ARE_ON: Cell<bool> = const { Cell::new(true) };
     }
 
-    pub fn light() {
-        if ARE_ON.get() {
-            fence(SeqCst);
-        }
-    }
+    #[derive(Clone, Copy, Default)]
+    pub struct Fences(());
 
-    pub fn heavy() -> bool {
-        light();
-        true
+    impl Fences {
+        pub fn light(self) {
+            if ARE_ON.get() {
+                fence(SeqCst);
+            }
+        }
+
+        pub fn heavy(self) -> bool {
+            self.light();
+            true
+        }
     }
 }
 

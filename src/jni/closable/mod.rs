@@ -54,7 +54,6 @@ unsafe impl<T: Send + Sync> Sync for Closable<T> {}
 
 impl<T> Closable<T> {
     pub(super) fn new(object: T) -> Self {
-        fences::prepare();
         Self { status: Status::default(), object: UnsafeCell::new(Some(Box::new(object))) }
     }
 

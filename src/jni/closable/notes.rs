@@ -7,7 +7,7 @@
 //!
 //! The call's fence is light, and that of `close` is heavy (fences.rs).
 
-use super::fences;
+use super::fences::Fences;
 use crate::sync::Ordering::{Acquire, Relaxed, Release};
 use crate::sync::{AtomicBool, AtomicU64, OnceLock};
 use std::{iter, ptr};
@@ -68,7 +68,6 @@ impl Note {
     fn write(&self, word: u64) {
         // Release: whoever reads the word must see this thread's earlier calls ended.
         self.word.store(word, Release);
-        fences::light();
     }
 }
 
@@ -79,6 +78,7 @@ impl Note {
 pub(super) struct Status {
     is_closed: AtomicBool,
     is_freed: AtomicBool,
+    fences: Fences,
 }
 
 impl Status {
@@ -86,14 +86,14 @@ impl Status {
     /// [`leave`](Self::leave) must follow.
     #[inline(always)]
     pub(super) fn enter(&self, note: &Note) -> bool {
-        note.write(self.address());
+        self.write(note, self.address());
         !self.is_closed.load(Relaxed)
     }
 
     /// Ends a call, and returns whether the caller must free the object.
     #[inline(always)]
     pub(super) fn leave(&self, note: &Note, notes: &Notes) -> bool {
-        note.write(BLANK);
+        self.write(note, BLANK);
         self.is_closed.load(Relaxed) && self.is_last(notes)
     }
 
@@ -103,11 +103,19 @@ impl Status {
         self.is_last(notes)
     }
 
-    /// Returns `true` to one thread, once no call is in the closed object. If the system refuses
-    /// the fence, no thread gets `true`, and the object stays until Java can no longer reach it.
+    /// Returns `true` to one thread, once no call is in the closed object. If a sandbox that came
+    /// after the object refuses the fence, no thread gets `true`. The object then stays until Java
+    /// can no longer reach it.
     #[cold]
     fn is_last(&self, notes: &Notes) -> bool {
-        fences::heavy() && !notes.have(self.address()) && !self.is_freed.swap(true, Relaxed)
+        self.fences.heavy() && !notes.have(self.address()) && !self.is_freed.swap(true, Relaxed)
+    }
+
+    /// Writes a call's note, so that the call may read the flag next.
+    #[inline(always)]
+    fn write(&self, note: &Note, word: u64) {
+        note.write(word);
+        self.fences.light();
     }
 
     #[inline(always)]
