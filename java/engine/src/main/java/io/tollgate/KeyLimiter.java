@@ -707,14 +707,16 @@ public final class KeyLimiter extends NativeObject {
     /**
      * Writes a {@link #snapshot} for {@link Builder#restoreFile}, into a file that only its owner
      * can read. On Windows, it gets its folder's permissions instead. After a crash, the file holds
-     * either the old snapshot or the new one.
+     * either the old snapshot or the new one. On a virtual thread, the call holds up no other.
      *
      * @throws IOException names the file and says why
      */
     public void save(Path file) throws IOException {
         long handle = openHandle();
         try {
-            save(handle, file.toFile().getPath(), ClockReading.of(clock));
+            String path = file.toFile().getPath();
+            long nowMs = ClockReading.of(clock);
+            BlockingCall.run(() -> save(handle, path, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }

@@ -612,7 +612,7 @@ public final class Tollgate extends NativeObject {
      * Writes a {@link #snapshot} into a file that only its owner can read, in place of an older
      * one. On Windows, it gets its folder's permissions instead. Whenever the process stops, the
      * file holds either the old snapshot or the new one, whole. Any number of threads may call this
-     * at once, and the later call wins.
+     * at once, and the later call wins. On a virtual thread, the call holds up no other.
      *
      * @throws IOException names the file and says why. The old file is unchanged then, unless only
      *     the sync of its folder failed
@@ -621,7 +621,7 @@ public final class Tollgate extends NativeObject {
         String path = file.toFile().getPath();
         long handle = openHandle(nowMs);
         try {
-            NativeEngine.writeSnapshot(handle, path, nowMs);
+            BlockingCall.run(() -> NativeEngine.writeSnapshot(handle, path, nowMs));
         } finally {
             Reference.reachabilityFence(this);
         }
