@@ -6,7 +6,7 @@
 #include <tollgate.hpp>
 
 int main() try {
-    const char* const file = "logins.tollgate";
+    const std::filesystem::path file = "logins.tollgate";
     const auto now = std::chrono::system_clock::now(); // continues across the restart
     const tollgate::Config config;
     // A damaged file is an error, and stays as it is.

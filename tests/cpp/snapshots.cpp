@@ -1,4 +1,5 @@
 // Snapshots, to bytes and to a file and back. TOLLGATE_SMOKE_FILE names the file to write.
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -65,6 +66,21 @@ void through_a_file() {
     CHECK(Engine::try_restore_file({}, path, 2ms).status() == Status::Io);
 }
 
+void each_file_may_be_a_filesystem_path() {
+    const std::string name = std::string(std::getenv("TOLLGATE_SMOKE_FILE")) + "-zo\xc3\xab";
+    const std::filesystem::path path = name;
+    CHECK(remembering().try_save(path, 1ms).ok() && Engine::try_restore_file({}, name.c_str(), 2ms).ok());
+    CHECK(must(remembering().try_snapshot(1ms)).try_write(path).ok());
+    check_all_known(must(Engine::try_restore_file({}, path, 2ms)).engine);
+
+    const auto config = tollgate::KeyLimiterConfig().key_limit(1).max_tenants(1);
+    CHECK(must(tollgate::KeyLimiter::try_make(config)).try_save(path).ok());
+    CHECK(tollgate::KeyLimiter::try_restore_file(config, path).ok());
+    CHECK(must(tollgate::LayeredBloomFilter::try_make(9, 1h, 0.01)).try_save(path).ok());
+    CHECK(tollgate::LayeredBloomFilter::try_restore_file(9, 1h, 0.01, path).ok());
+    CHECK(std::filesystem::remove(path));
+}
+
 #if TOLLGATE_HAS_EXCEPTIONS
 void throwing() {
     const Engine engine = remembering();
@@ -85,6 +101,7 @@ void throwing() {
 void snapshots() {
     through_bytes();
     through_a_file();
+    each_file_may_be_a_filesystem_path();
 #if TOLLGATE_HAS_EXCEPTIONS
     throwing();
 #endif
