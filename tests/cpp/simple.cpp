@@ -1,8 +1,15 @@
 // LayeredBloomFilter and KeyLimiter. Compiled with exceptions and without.
 #include <arpa/inet.h>
 #include <array>
+#include <forward_list>
+#include <iterator>
+#include <set>
+#include <sstream>
 #include <string>
 #include <unistd.h>
+#if __cplusplus >= 202002L
+#include <ranges>
+#endif
 
 #include "check.hpp"
 
@@ -161,6 +168,37 @@ void many_keys_span_several_chunks() {
     CHECK(limiter.check_many(7, keys).back().reason() == Reason::Fault);
 }
 
+/// The words of a stream. Each step of its iterator overwrites the last word.
+struct Words {
+    std::istringstream text;
+    std::istream_iterator<std::string> begin() { return std::istream_iterator<std::string>(text); }
+    std::istream_iterator<std::string> end() { return {}; }
+};
+
+void many_keys_come_from_any_range() {
+    using Answers = std::vector<bool>;
+    const auto filter = must(LayeredBloomFilter::try_make(1000, 1h, 1e-6));
+    const auto limiter = must(KeyLimiter::try_make(one_key().key_limit(2)));
+    CHECK(filter.insert_many(std::set<std::string>{"a", "b"}) == Answers{true, true});
+    CHECK(filter.contains_many(std::forward_list<const char*>{"b", "c"}) == Answers{true, false});
+    CHECK(filter.insert_many({"a", 7}) == Answers{false, true});
+    CHECK(limiter.check_many(1, std::set<int>{1, 2, 3}).back().reason() == Reason::KeyLimit);
+    CHECK(limiter.insert_many(1, {2}).front().outcome == Outcome::Repeat);
+
+    std::string text;
+    for (int word = 0; word < 300; word++) {
+        text += "word-" + std::to_string(word) + " ";
+    }
+    CHECK(filter.insert_many(Words{std::istringstream(text)}) == Answers(300, true));
+    CHECK(filter.contains("word-0") && filter.contains("word-299"));
+#if __cplusplus >= 202002L
+    // This view is not const, has no size, and yields temporary strings.
+    auto odd_words = std::views::iota(0, 300) | std::views::filter([](int word) { return word % 2 == 1; }) |
+                     std::views::transform([](int word) { return "word-" + std::to_string(word); });
+    CHECK(filter.contains_many(odd_words) == Answers(150, true));
+#endif
+}
+
 void a_tenant_has_its_own_limits() {
     const auto limiter = must(KeyLimiter::try_make(one_key().quota({4.0, 1.0}).clock([] { return 0ms; })));
     CHECK(limiter.try_set_key_limit("alice", 3) && limiter.check("alice", 1));
@@ -297,6 +335,7 @@ void filter_and_limiter() {
     a_file_may_be_missing_but_not_damaged(path);
     many_keys_of_each_type();
     many_keys_span_several_chunks();
+    many_keys_come_from_any_range();
     a_tenant_has_its_own_limits();
     a_reset_frees_a_tenant_and_is_saved(path);
     the_defaults_change();
