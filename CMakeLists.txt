@@ -23,7 +23,8 @@ set(build "${Tollgate_CARGO}" rustc --locked --release -p tollgate --lib --featu
 if(CMAKE_CROSSCOMPILING AND NOT target MATCHES "-msvc$")
   string(MAKE_C_IDENTIFIER "CARGO_TARGET_${target}_LINKER" linker_variable)
   string(TOUPPER ${linker_variable} linker_variable)
-  list(APPEND environment "${linker_variable}=${CMAKE_C_COMPILER}")
+  tollgate_linker(cargo_linker)
+  list(APPEND environment "${linker_variable}=${cargo_linker}")
 endif()
 
 # Cargo writes the file `shared`, and a program looks for it under `soname`. Rust's target
@@ -53,7 +54,8 @@ else()
   set(shared libtollgate.so)
   if(CMAKE_HOST_SYSTEM_NAME STREQUAL Linux)
     # Not CMAKE_LINKER: with Clang that is LLD, which before version 19 lacks an option of the script.
-    execute_process(COMMAND "${CMAKE_C_COMPILER}" -print-prog-name=ld
+    separate_arguments(compiler_words NATIVE_COMMAND "${CMAKE_C_COMPILER_ARG1}")
+    execute_process(COMMAND "${CMAKE_C_COMPILER}" ${compiler_words} -print-prog-name=ld
       OUTPUT_VARIABLE linker OUTPUT_STRIP_TRAILING_WHITESPACE)
     # These are the very libraries of `make install`.
     list(APPEND environment "BUILT=${PROJECT_BINARY_DIR}/cargo" "RELEASE=${built}" "LD=${linker}"

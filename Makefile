@@ -260,6 +260,7 @@ test-library: java lib broker-jars
 	tests/install/library-page
 	tests/install/fetch
 	tests/install/targets windows
+	tests/install/targets wrapper
 
 test-c-all: lib
 	tests/c/run all

@@ -1,4 +1,4 @@
-# The functions with which CMakeLists.txt finds Rust, and the Rust target for CMake's compiler.
+# The functions with which CMakeLists.txt finds Rust, and Rust's target and linker for CMake's compiler.
 
 # Sets the cache variables Tollgate_CARGO and Tollgate_RUSTC. An IDE may lack rustup's folder in its PATH.
 function(tollgate_find_rust)
@@ -26,7 +26,8 @@ function(tollgate_rust_target result)
   endif()
   string(TOLOWER "${processor}" processor)
   # A toolchain file for MinGW often names no processor, but its compiler's name has one.
-  if(processor MATCHES "^(amd64|x64|x86_64)$" OR CMAKE_C_COMPILER MATCHES "x86_64-[^/]*$")
+  set(compiler "${CMAKE_C_COMPILER} ${CMAKE_C_COMPILER_ARG1}")
+  if(processor MATCHES "^(amd64|x64|x86_64)$" OR compiler MATCHES "x86_64-[^/ ]*( |$)")
     set(processor x86_64)
   elseif(processor MATCHES "^(arm64|aarch64)$")
     set(processor aarch64)
@@ -57,6 +58,23 @@ function(tollgate_rust_target result)
       "in the environment variable CARGO_BUILD_TARGET. 'rustc --print target-list' lists them")
   endif()
   set(${result} ${target} PARENT_SCOPE)
+endfunction()
+
+# Sets `result` to the program with which Cargo links in a cross build. Cargo takes a single word,
+# so a compiler of several words, such as "ccache gcc", gets a script.
+function(tollgate_linker result)
+  string(STRIP "${CMAKE_C_COMPILER_ARG1}" words)
+  if(words STREQUAL "")
+    set(linker "${CMAKE_C_COMPILER}")
+  elseif(CMAKE_HOST_WIN32)
+    set(linker "${PROJECT_BINARY_DIR}/linker/cc.bat")
+    file(GENERATE OUTPUT "${linker}" CONTENT "@\"${CMAKE_C_COMPILER}\" ${words} %*\n")
+  else()
+    set(linker "${PROJECT_BINARY_DIR}/linker/cc")
+    file(GENERATE OUTPUT "${linker}" CONTENT "#!/bin/sh\nexec \"${CMAKE_C_COMPILER}\" ${words} \"$@\"\n"
+      FILE_PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE)
+  endif()
+  set(${result} "${linker}" PARENT_SCOPE)
 endfunction()
 
 # Sets `result` to the libraries that a program needs beside the static one. Those are the ones of
