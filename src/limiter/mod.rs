@@ -246,7 +246,11 @@ impl KeyLimiter {
     /// drop must check every such thread.
     #[must_use]
     pub fn tenants(&self) -> u64 {
-        self.engine.catch_up(self.clock.now_ms());
+        self.tenants_at(self.clock.now_ms())
+    }
+
+    pub(crate) fn tenants_at(&self, now_ms: u64) -> u64 {
+        self.engine.catch_up(now_ms);
         self.engine.principal_count().into()
     }
 
@@ -257,7 +261,11 @@ impl KeyLimiter {
     /// tenants first.
     #[must_use]
     pub fn memory_bytes(&self) -> u64 {
-        self.engine.catch_up(self.clock.now_ms());
+        self.memory_bytes_at(self.clock.now_ms())
+    }
+
+    pub(crate) fn memory_bytes_at(&self, now_ms: u64) -> u64 {
+        self.engine.catch_up(now_ms);
         self.engine.memory_bytes()
     }
 

@@ -198,30 +198,16 @@ extern "system" fn Java_io_tollgate_KeyLimiter_save<'frame>(
 }
 
 #[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_advanceTime<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    now_ms: jlong,
-) {
-    call_lazy_env(&mut env, |_| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        limiter.engine.catch_up(call_time(now_ms, limiter.clock()));
-        Ok(())
-    });
-}
-
-#[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_KeyLimiter_tenants<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
+    now_ms: jlong,
 ) -> jlong {
     call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        Ok(to_jlong(limiter.tenants()))
+        Ok(to_jlong(limiter.tenants_at(call_time(now_ms, limiter.clock()))))
     })
 }
 
@@ -256,11 +242,12 @@ extern "system" fn Java_io_tollgate_KeyLimiter_memoryBytes<'frame>(
     mut env: EnvUnowned<'frame>,
     _: JClass<'frame>,
     handle: jlong,
+    now_ms: jlong,
 ) -> jlong {
     call_lazy_env(&mut env, |_| {
         // SAFETY: 0 or live; see src/jni/boundary.rs.
         let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        Ok(to_jlong(limiter.memory_bytes()))
+        Ok(to_jlong(limiter.memory_bytes_at(call_time(now_ms, limiter.clock()))))
     })
 }
 

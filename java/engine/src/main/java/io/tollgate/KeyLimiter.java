@@ -731,17 +731,9 @@ public final class KeyLimiter extends NativeObject {
     public long tenants() {
         long handle = openHandle();
         try {
-            passReplacedTime(handle);
-            return tenants(handle);
+            return tenants(handle, ClockReading.of(clock));
         } finally {
             Reference.reachabilityFence(this);
-        }
-    }
-
-    /** The library reads only the system's clock by itself. */
-    private void passReplacedTime(long handle) {
-        if (clock != null) {
-            advanceTime(handle, ClockReading.of(clock));
         }
     }
 
@@ -776,8 +768,7 @@ public final class KeyLimiter extends NativeObject {
     public long memoryBytes() {
         long handle = openHandle();
         try {
-            passReplacedTime(handle);
-            return memoryBytes(handle);
+            return memoryBytes(handle, ClockReading.of(clock));
         } finally {
             Reference.reachabilityFence(this);
         }
@@ -1141,15 +1132,13 @@ public final class KeyLimiter extends NativeObject {
 
     private static native void save(long handle, String path, long nowMs) throws IOException;
 
-    private static native void advanceTime(long handle, long nowMs);
-
-    private static native long tenants(long handle);
+    private static native long tenants(long handle, long nowMs);
 
     private static native long tenantsLeftOut(long handle);
 
     private static native long keysLeftOut(long handle);
 
-    private static native long memoryBytes(long handle);
+    private static native long memoryBytes(long handle, long nowMs);
 
     private static native long refusedForRoom(long handle);
 }
