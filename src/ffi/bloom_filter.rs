@@ -1,7 +1,7 @@
 //! A Bloom filter whose keys expire.
 
 use super::boundary::{call_or, catch_panic, drop_raw};
-use super::clock::{reader, tollgate_clock};
+use super::clock::{EVENT_TIME, kind_of, reader, tollgate_clock};
 use super::key::tollgate_key;
 use super::status::tollgate_status;
 use crate::{LayeredBloomFilter, LayeredBloomFilterBuilder};
@@ -86,12 +86,45 @@ pub unsafe extern "C" fn tollgate_bloom_filter_new_with(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
+    // SAFETY: passed on from the caller.
+    unsafe {
+        tollgate_bloom_filter_new_with_clock_kind(
+            expected_keys,
+            window_ms,
+            false_positive_rate,
+            max_memory_bytes,
+            read_clock,
+            context,
+            EVENT_TIME,
+            filter,
+            error,
+            error_capacity,
+        )
+    }
+}
+
+/// Does the same as tollgate_bloom_filter_new_with, for a replaced clock of a
+/// tollgate_clock_kind. That function takes its times for those of events.
+#[allow(clippy::too_many_arguments, reason = "C has no closures and no results: two of them take five")]
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_bloom_filter_new_with_clock_kind(
+    expected_keys: u64,
+    window_ms: u64,
+    false_positive_rate: f64,
+    max_memory_bytes: u64,
+    read_clock: tollgate_clock,
+    context: *mut c_void,
+    clock_kind: u32,
+    filter: *mut *mut tollgate_bloom_filter,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
     catch_panic(tollgate_status::Fault, || {
         // SAFETY: NULL, or callable while the filter lives, by the caller's promise.
         let builder = unsafe {
             builder(expected_keys, window_ms, false_positive_rate, max_memory_bytes, read_clock, context)
         };
-        let make = || builder.build().map(tollgate_bloom_filter);
+        let make = || builder.clock_kind(kind_of(clock_kind)?).build().map(tollgate_bloom_filter);
         // SAFETY: NULL or writable, by the caller's promise.
         unsafe { tollgate_status::from_making(make, filter, error, error_capacity) }
     })

@@ -2,10 +2,13 @@
 
 use super::bloom_filter::{builder, tollgate_bloom_filter};
 use super::boundary::{borrow_slice, borrow_str, call_or, catch_panic};
-use super::clock::tollgate_clock;
+use super::clock::{EVENT_TIME, kind_of, tollgate_clock};
 use super::saved::{give_restored, save_to};
 use super::snapshot::{give_snapshot, tollgate_snapshot};
 use super::status::{attempt, tollgate_status};
+use crate::LayeredBloomFilterBuilder;
+use crate::settings::invalid_input;
+use std::io;
 use std::os::raw::{c_char, c_void};
 use std::ptr;
 
@@ -60,13 +63,50 @@ pub unsafe extern "C" fn tollgate_bloom_filter_restore(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
+    // SAFETY: passed on from the caller.
+    unsafe {
+        tollgate_bloom_filter_restore_with_clock_kind(
+            expected_keys,
+            window_ms,
+            false_positive_rate,
+            max_memory_bytes,
+            read_clock,
+            context,
+            EVENT_TIME,
+            snapshot,
+            length,
+            filter,
+            error,
+            error_capacity,
+        )
+    }
+}
+
+/// Does the same as tollgate_bloom_filter_restore, for a replaced clock of a
+/// tollgate_clock_kind. That function takes its times for those of events.
+#[allow(clippy::too_many_arguments, reason = "C has no closures, no slices and no results")]
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_bloom_filter_restore_with_clock_kind(
+    expected_keys: u64,
+    window_ms: u64,
+    false_positive_rate: f64,
+    max_memory_bytes: u64,
+    read_clock: tollgate_clock,
+    context: *mut c_void,
+    clock_kind: u32,
+    snapshot: *const u8,
+    length: usize,
+    filter: *mut *mut tollgate_bloom_filter,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
     // SAFETY: NULL, callable, readable or writable, by the caller's promise.
     catch_panic(tollgate_status::Fault, || unsafe {
         let builder =
             builder(expected_keys, window_ms, false_positive_rate, max_memory_bytes, read_clock, context);
         match borrow_slice(snapshot, length) {
             Ok(bytes) => {
-                let restore = || builder.restore(bytes).map(tollgate_bloom_filter);
+                let restore = || with_kind(builder, clock_kind)?.restore(bytes).map(tollgate_bloom_filter);
                 give_restored(restore, None, filter, error, error_capacity)
             }
             Err(problem) => problem.into(),
@@ -93,16 +133,59 @@ pub unsafe extern "C" fn tollgate_bloom_filter_restore_file(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
+    // SAFETY: passed on from the caller.
+    unsafe {
+        tollgate_bloom_filter_restore_file_with_clock_kind(
+            expected_keys,
+            window_ms,
+            false_positive_rate,
+            max_memory_bytes,
+            read_clock,
+            context,
+            EVENT_TIME,
+            path,
+            path_length,
+            filter,
+            error,
+            error_capacity,
+        )
+    }
+}
+
+/// Does the same as tollgate_bloom_filter_restore_file, for a replaced clock of a
+/// tollgate_clock_kind. That function takes its times for those of events.
+#[allow(clippy::too_many_arguments, reason = "C has no closures, no slices and no results")]
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_bloom_filter_restore_file_with_clock_kind(
+    expected_keys: u64,
+    window_ms: u64,
+    false_positive_rate: f64,
+    max_memory_bytes: u64,
+    read_clock: tollgate_clock,
+    context: *mut c_void,
+    clock_kind: u32,
+    path: *const c_char,
+    path_length: usize,
+    filter: *mut *mut tollgate_bloom_filter,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
     // SAFETY: NULL, callable, readable or writable, by the caller's promise.
     catch_panic(tollgate_status::Fault, || unsafe {
         let builder =
             builder(expected_keys, window_ms, false_positive_rate, max_memory_bytes, read_clock, context);
         match borrow_str(path, path_length) {
             Ok(path) => {
-                let restore = || builder.restore_file(path).map(tollgate_bloom_filter);
+                let restore =
+                    || with_kind(builder, clock_kind)?.restore_file(path).map(tollgate_bloom_filter);
                 give_restored(restore, Some(path), filter, error, error_capacity)
             }
             Err(problem) => problem.into(),
         }
     })
+}
+
+/// Names the kind of the builder's clock, or returns the error of a restore for a wrong setting.
+fn with_kind(builder: LayeredBloomFilterBuilder, clock_kind: u32) -> io::Result<LayeredBloomFilterBuilder> {
+    Ok(builder.clock_kind(kind_of(clock_kind).map_err(invalid_input)?))
 }

@@ -2,6 +2,7 @@
 //! when the engine is created.
 
 use super::boundary::{borrow_mut, catch_panic, drop_raw, into_raw};
+use super::clock::kind_of;
 use super::status::{refused, tollgate_status};
 use crate::{Config, ConfigBuilder, ConfigError, Limiter, Quota};
 use std::os::raw::c_char;
@@ -183,8 +184,26 @@ pub unsafe extern "C" fn tollgate_config_set_max_memory_bytes(
     unsafe { set(config, |builder| builder.max_memory_bytes(max_memory_bytes)) }
 }
 
-/// Promises that the caller's clock never goes back or jumps, like CLOCK_MONOTONIC. The engine then
-/// takes no time for a correction of the clock. Default: false.
+/// Says what the times of the calls are, a tollgate_clock_kind. Default: TOLLGATE_CLOCK_KIND_REAL.
+///
+/// If the number is no tollgate_clock_kind, nothing is set, and the error text says why.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_config_set_clock_kind(
+    config: *mut tollgate_config,
+    clock_kind: u32,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
+    catch_panic(tollgate_status::Fault, || match kind_of(clock_kind) {
+        // SAFETY: passed on from the caller.
+        Ok(kind) => unsafe { set(config, |builder| builder.clock_kind(kind)) },
+        // SAFETY: passed on from the caller.
+        Err(refused) => unsafe { tollgate_status::OutOfRange.because(refused, error, error_capacity) },
+    })
+}
+
+/// Promises that time only goes forward, which is TOLLGATE_CLOCK_KIND_EVENT_TIME. Default: false.
+/// Do not promise it for a clock that begins again at a restore.
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn tollgate_config_set_monotonic_clock(
     config: *mut tollgate_config,

@@ -1,6 +1,7 @@
 //! Token buckets that take one token at a time and never owe.
 
 use super::boundary::{call_or, catch_panic, drop_raw};
+use super::clock::{REAL, kind_of};
 use super::status::tollgate_status;
 use super::token_bucket::wait_ms;
 use crate::rate::{Gcra, Refill};
@@ -24,8 +25,29 @@ pub unsafe extern "C" fn tollgate_gcra_new(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
+    // SAFETY: passed on from the caller.
+    unsafe {
+        tollgate_gcra_new_with_clock_kind(per_hour, capacity, now_ms, REAL, gcra, error, error_capacity)
+    }
+}
+
+/// Does the same as tollgate_gcra_new, for times of a tollgate_clock_kind. That function
+/// takes them for a real clock.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_gcra_new_with_clock_kind(
+    per_hour: f64,
+    capacity: f64,
+    now_ms: u64,
+    clock_kind: u32,
+    gcra: *mut *mut tollgate_gcra,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
     catch_panic(tollgate_status::Fault, || {
-        let make = || Ok(tollgate_gcra(Gcra::full(Refill::per_hour(per_hour, capacity)?, now_ms)));
+        let make = || {
+            let full = Gcra::full(Refill::per_hour(per_hour, capacity)?, now_ms);
+            Ok(tollgate_gcra(full.clock_kind(kind_of(clock_kind)?)))
+        };
         // SAFETY: NULL or writable, by the caller's promise.
         unsafe { tollgate_status::from_making(make, gcra, error, error_capacity) }
     })

@@ -1,7 +1,7 @@
 //! The settings of a limiter. They are checked together when the limiter is created.
 
 use super::boundary::{borrow_mut, catch_panic, drop_raw, into_raw};
-use super::clock::{reader, tollgate_clock};
+use super::clock::{kind_of, reader, tollgate_clock};
 use super::status::tollgate_status;
 use crate::{KeyLimiter, KeyLimiterBuilder, Quota};
 use std::os::raw::{c_char, c_void};
@@ -125,5 +125,24 @@ pub unsafe extern "C" fn tollgate_key_limiter_config_set_clock(
         };
         // SAFETY: passed on from the caller.
         unsafe { set(config, |builder| builder.clock(clock)) }
+    })
+}
+
+/// Says what a replaced clock is, a tollgate_clock_kind. Default: TOLLGATE_CLOCK_KIND_EVENT_TIME.
+/// Choose TOLLGATE_CLOCK_KIND_REAL for a date, or for the time since your program's start.
+///
+/// If the number is no tollgate_clock_kind, nothing is set, and the error text says why.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_key_limiter_config_set_clock_kind(
+    config: *mut tollgate_key_limiter_config,
+    clock_kind: u32,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
+    catch_panic(tollgate_status::Fault, || match kind_of(clock_kind) {
+        // SAFETY: passed on from the caller.
+        Ok(kind) => unsafe { set(config, |builder| builder.clock_kind(kind)) },
+        // SAFETY: passed on from the caller.
+        Err(refused) => unsafe { tollgate_status::OutOfRange.because(refused, error, error_capacity) },
     })
 }

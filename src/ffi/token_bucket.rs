@@ -1,6 +1,7 @@
 //! Token buckets that take amounts and may owe.
 
 use super::boundary::{call_or, catch_panic, drop_raw};
+use super::clock::{REAL, kind_of};
 use super::status::tollgate_status;
 use crate::rate::{Charge, TokenBucket};
 use std::os::raw::c_char;
@@ -31,8 +32,37 @@ pub unsafe extern "C" fn tollgate_token_bucket_new(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
+    // SAFETY: passed on from the caller.
+    unsafe {
+        tollgate_token_bucket_new_with_clock_kind(
+            per_second,
+            capacity,
+            now_ms,
+            REAL,
+            bucket,
+            error,
+            error_capacity,
+        )
+    }
+}
+
+/// Does the same as tollgate_token_bucket_new, for times of a tollgate_clock_kind. That function
+/// takes them for a real clock.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_token_bucket_new_with_clock_kind(
+    per_second: f64,
+    capacity: f64,
+    now_ms: u64,
+    clock_kind: u32,
+    bucket: *mut *mut tollgate_token_bucket,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
     catch_panic(tollgate_status::Fault, || {
-        let make = || TokenBucket::full(per_second, capacity, now_ms).map(tollgate_token_bucket);
+        let make = || {
+            let full = TokenBucket::full(per_second, capacity, now_ms)?;
+            Ok(tollgate_token_bucket(full.clock_kind(kind_of(clock_kind)?)))
+        };
         // SAFETY: NULL or writable, by the caller's promise.
         unsafe { tollgate_status::from_making(make, bucket, error, error_capacity) }
     })

@@ -1,6 +1,7 @@
 //! Rates over sample windows.
 
 use super::boundary::{call_or, catch_panic, drop_raw};
+use super::clock::{REAL, kind_of};
 use super::status::{refused, tollgate_status};
 use crate::rate::{Policy, WindowedRate};
 use std::os::raw::c_char;
@@ -46,9 +47,37 @@ pub unsafe extern "C" fn tollgate_windowed_rate_new(
     error: *mut c_char,
     error_capacity: usize,
 ) -> tollgate_status {
+    // SAFETY: passed on from the caller.
+    unsafe {
+        tollgate_windowed_rate_new_with_clock_kind(
+            policy,
+            samples,
+            sample_ms,
+            REAL,
+            rate,
+            error,
+            error_capacity,
+        )
+    }
+}
+
+/// Does the same as tollgate_windowed_rate_new, for times of a tollgate_clock_kind. That function
+/// takes them for a real clock.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_windowed_rate_new_with_clock_kind(
+    policy: u32,
+    samples: u32,
+    sample_ms: u64,
+    clock_kind: u32,
+    rate: *mut *mut tollgate_windowed_rate,
+    error: *mut c_char,
+    error_capacity: usize,
+) -> tollgate_status {
     catch_panic(tollgate_status::Fault, || {
-        let make =
-            || WindowedRate::new(self::policy(policy)?, samples, sample_ms).map(tollgate_windowed_rate);
+        let make = || {
+            let empty = WindowedRate::new(self::policy(policy)?, samples, sample_ms)?;
+            Ok(tollgate_windowed_rate(empty.clock_kind(kind_of(clock_kind)?)))
+        };
         // SAFETY: NULL or writable, by the caller's promise.
         unsafe { tollgate_status::from_making(make, rate, error, error_capacity) }
     })

@@ -13,7 +13,7 @@
 pub(super) use super::handles::{drop_handle, into_handle};
 use crate::ffi::boundary as ffi;
 use crate::rate::Charge;
-use crate::{ConfigError, ForgetError};
+use crate::{ClockKind, ConfigError, ForgetError};
 use jni::errors::{Error, ErrorPolicy};
 use jni::strings::JNIString;
 use jni::sys::jlong;
@@ -212,6 +212,11 @@ pub(super) fn with_original_value(mut error: ConfigError, given: &[(&str, jlong)
 #[inline(always)]
 pub(super) fn to_time_ms(now_ms: jlong) -> u64 {
     now_ms.max(0) as u64
+}
+
+/// Converts the result of `ClockKind.isEventTime`.
+pub(super) fn to_clock_kind(is_event_time: bool) -> ClockKind {
+    if is_event_time { ClockKind::EventTime } else { ClockKind::Real }
 }
 
 /// Converts a Java amount, such as a number of events, keys or bytes. A negative amount becomes 0.

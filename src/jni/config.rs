@@ -3,8 +3,8 @@
 //! `TollgateConfig.java` creates a native config for one call, and frees it after that call.
 
 use super::boundary::{
-    JavaException, Unused, call_lazy_env, call_with_env, drop_handle, into_handle, to_amount, to_jlong,
-    try_borrow_handle, with_original_value,
+    JavaException, Unused, call_lazy_env, call_with_env, drop_handle, into_handle, to_amount, to_clock_kind,
+    to_jlong, try_borrow_handle, with_original_value,
 };
 use super::quota::key_limit;
 use crate::{Config, Limiter, Quota};
@@ -22,7 +22,7 @@ mod given {
     pub const MAX_PRINCIPALS: i32 = 1 << 5;
     pub const MAX_MEMORY_BYTES: i32 = 1 << 6;
     pub const LIMITER: i32 = 1 << 7;
-    pub const MONOTONIC_CLOCK: i32 = 1 << 8;
+    pub const EVENT_TIME: i32 = 1 << 8;
 }
 
 /// The constants of `io.tollgate.Limiter`, in their order.
@@ -54,7 +54,7 @@ extern "system" fn Java_io_tollgate_NativeEngine_createConfig<'frame>(
     call_lazy_env(&mut env, |_| {
         let is_given = |bit| given & bit != 0;
         let mut builder =
-            Config::builder().seed(seed as u64).monotonic_clock(is_given(given::MONOTONIC_CLOCK));
+            Config::builder().seed(seed as u64).clock_kind(to_clock_kind(is_given(given::EVENT_TIME)));
         // A negative number becomes 0, which is out of range for each of these. So it is refused,
         // under its own name.
         if is_given(given::WINDOW_MS) {

@@ -1,12 +1,12 @@
 //! The native methods of `io.tollgate.Gcra`.
 
 use super::boundary::{
-    Unused, call_lazy_env, call_no_throw, drop_handle, into_handle, to_time_ms, to_wait_ms,
+    Unused, call_lazy_env, call_no_throw, drop_handle, into_handle, to_clock_kind, to_time_ms, to_wait_ms,
 };
 use crate::rate::{Gcra, Refill};
 use jni::EnvUnowned;
 use jni::objects::JClass;
-use jni::sys::{jdouble, jlong};
+use jni::sys::{jboolean, jdouble, jlong};
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_Gcra_make<'frame>(
@@ -15,9 +15,11 @@ extern "system" fn Java_io_tollgate_Gcra_make<'frame>(
     per_hour: jdouble,
     capacity: jdouble,
     now_ms: jlong,
+    is_event_time: jboolean,
 ) -> jlong {
     call_lazy_env(&mut env, |_| {
-        Ok(into_handle(Gcra::full(Refill::per_hour(per_hour, capacity)?, to_time_ms(now_ms))))
+        let bucket = Gcra::full(Refill::per_hour(per_hour, capacity)?, to_time_ms(now_ms));
+        Ok(into_handle(bucket.clock_kind(to_clock_kind(is_event_time))))
     })
 }
 

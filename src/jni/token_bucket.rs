@@ -1,12 +1,13 @@
 //! The native methods of `io.tollgate.TokenBucket`.
 
 use super::boundary::{
-    Unused, call_lazy_env, call_no_throw, drop_handle, into_handle, to_jlong, to_time_ms, to_wait_ms,
+    Unused, call_lazy_env, call_no_throw, drop_handle, into_handle, to_clock_kind, to_jlong, to_time_ms,
+    to_wait_ms,
 };
 use crate::rate::TokenBucket;
 use jni::EnvUnowned;
 use jni::objects::JClass;
-use jni::sys::{jdouble, jlong};
+use jni::sys::{jboolean, jdouble, jlong};
 
 #[unsafe(no_mangle)]
 extern "system" fn Java_io_tollgate_TokenBucket_make<'frame>(
@@ -15,8 +16,12 @@ extern "system" fn Java_io_tollgate_TokenBucket_make<'frame>(
     per_second: jdouble,
     capacity: jdouble,
     now_ms: jlong,
+    is_event_time: jboolean,
 ) -> jlong {
-    call_lazy_env(&mut env, |_| Ok(into_handle(TokenBucket::full(per_second, capacity, to_time_ms(now_ms))?)))
+    call_lazy_env(&mut env, |_| {
+        let bucket = TokenBucket::full(per_second, capacity, to_time_ms(now_ms))?;
+        Ok(into_handle(bucket.clock_kind(to_clock_kind(is_event_time))))
+    })
 }
 
 #[unsafe(no_mangle)]

@@ -1,13 +1,13 @@
 //! The native methods of `io.tollgate.WindowedRate`.
 
 use super::boundary::{
-    JavaException, Unused, call_lazy_env, call_no_throw, drop_handle, into_handle, to_amount, to_jlong,
-    to_time_ms, with_original_value,
+    JavaException, Unused, call_lazy_env, call_no_throw, drop_handle, into_handle, to_amount, to_clock_kind,
+    to_jlong, to_time_ms, with_original_value,
 };
 use crate::rate::{Policy, WindowedRate};
 use jni::EnvUnowned;
 use jni::objects::JClass;
-use jni::sys::{jdouble, jint, jlong};
+use jni::sys::{jboolean, jdouble, jint, jlong};
 
 /// The constants of `WindowedRate.Policy`, in their order.
 fn policy(ordinal: jint) -> Result<Policy, JavaException> {
@@ -26,6 +26,7 @@ extern "system" fn Java_io_tollgate_WindowedRate_make<'frame>(
     ordinal: jint,
     samples: jint,
     sample_ms: jlong,
+    is_event_time: jboolean,
 ) -> jlong {
     call_lazy_env(&mut env, |_| {
         let given = [("samples", samples.into()), ("sample_ms", sample_ms)];
@@ -34,7 +35,8 @@ extern "system" fn Java_io_tollgate_WindowedRate_make<'frame>(
         let (samples, sample_ms) =
             (u32::try_from(samples).unwrap_or(0), u64::try_from(sample_ms).unwrap_or(0));
         let rate = WindowedRate::new(policy(ordinal)?, samples, sample_ms);
-        Ok(into_handle(rate.map_err(|error| with_original_value(error, &given))?))
+        let rate = rate.map_err(|error| with_original_value(error, &given))?;
+        Ok(into_handle(rate.clock_kind(to_clock_kind(is_event_time))))
     })
 }
 

@@ -47,6 +47,7 @@ static tollgate_config *settings(tollgate_limiter limiter) {
     SUCCEEDS(tollgate_config_set_max_principals(config, 100));
     SUCCEEDS(tollgate_config_set_max_memory_bytes(config, 1 << 20));
     SUCCEEDS(tollgate_config_set_monotonic_clock(config, false));
+    SUCCEEDS(tollgate_config_set_clock_kind(config, TOLLGATE_CLOCK_KIND_REAL, text, sizeof text));
     SUCCEEDS(tollgate_config_set_seed(config, 42));
     SUCCEEDS(tollgate_config_set_default_key_limit(config, TOLLGATE_NO_KEY_LIMIT));
     SUCCEEDS(tollgate_config_set_default_quota(config, 8000.0, 1.0, text, sizeof text));
@@ -276,6 +277,30 @@ static void a_bloom_filter(void) {
     tollgate_bloom_filter_free(filter);
 }
 
+/* The functions without a clock kind call these, so here they only need to start. */
+static void clock_kinds(void) {
+    const uint32_t real = TOLLGATE_CLOCK_KIND_REAL;
+    const char *path = getenv("TOLLGATE_SMOKE_FILE");
+    tollgate_bloom_filter *filter = NULL;
+    tollgate_windowed_rate *rate = NULL;
+    tollgate_token_bucket *bucket = NULL;
+    tollgate_gcra *gcra = NULL;
+    CHECK(path != NULL);
+    SUCCEEDS(tollgate_bloom_filter_new_with_clock_kind(9, MINUTE, 0.1, 0, NULL, NULL, real, &filter, NULL, 0));
+    tollgate_bloom_filter_free(filter);
+    CHECK(tollgate_bloom_filter_restore_with_clock_kind(9, MINUTE, 0.1, 0, NULL, NULL, real, NULL, 0, &filter, NULL,
+                                                        0) == TOLLGATE_STATUS_DAMAGED);
+    SUCCEEDS(tollgate_bloom_filter_restore_file_with_clock_kind(9, MINUTE, 0.1, 0, NULL, NULL, real, path, strlen(path),
+                                                                &filter, NULL, 0));
+    tollgate_bloom_filter_free(filter);
+    SUCCEEDS(tollgate_windowed_rate_new_with_clock_kind(TOLLGATE_POLICY_GRID, 2, 1000, real, &rate, NULL, 0));
+    tollgate_windowed_rate_free(rate);
+    SUCCEEDS(tollgate_token_bucket_new_with_clock_kind(1.0, 1.0, 0, real, &bucket, NULL, 0));
+    tollgate_token_bucket_free(bucket);
+    SUCCEEDS(tollgate_gcra_new_with_clock_kind(1.0, 1.0, 0, real, &gcra, NULL, 0));
+    tollgate_gcra_free(gcra);
+}
+
 static void limiter_restarts(const tollgate_key_limiter_config *config, const tollgate_key_limiter *limiter) {
     const char *path = getenv("TOLLGATE_SMOKE_FILE");
     tollgate_key_limiter *again = NULL;
@@ -342,6 +367,7 @@ static void a_key_limiter(void) {
     SUCCEEDS(tollgate_key_limiter_config_set_max_tenants(config, 1));
     SUCCEEDS(tollgate_key_limiter_config_set_max_memory_bytes(config, 1 << 20));
     SUCCEEDS(tollgate_key_limiter_config_set_clock(config, read_clock, &now));
+    SUCCEEDS(tollgate_key_limiter_config_set_clock_kind(config, TOLLGATE_CLOCK_KIND_EVENT_TIME, text, sizeof text));
     SUCCEEDS(tollgate_key_limiter_new(config, &limiter, text, sizeof text));
     tollgate_verdict verdict = {0};
     for (uint64_t key = 0; verdict.reason == TOLLGATE_VERDICT_REASON_ACTIVE; key++) {
@@ -410,6 +436,7 @@ static void *call_everything(void *unused) {
     an_engine(TOLLGATE_LIMITER_TOKEN_BUCKET);
     an_engine(TOLLGATE_LIMITER_WINDOWED);
     a_bloom_filter();
+    clock_kinds();
     filter_restarts();
     a_key_limiter();
     a_rate(TOLLGATE_POLICY_GRID);

@@ -8,6 +8,7 @@ void decisions();
 void snapshots();
 void rates_and_buckets();
 void filter_and_limiter();
+void clocks();
 
 int main() {
     CHECK(tollgate::abi_version() == tollgate::header_abi_version);
@@ -19,5 +20,6 @@ int main() {
     snapshots();
     rates_and_buckets();
     filter_and_limiter();
+    clocks();
     std::printf("cpp: %d checks\n", checks.load());
 }

@@ -5,7 +5,7 @@ use crate::LayeredBloomFilter;
 use crate::file;
 use crate::jni::boundary::{
     JavaException, Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, into_handle, to_amount,
-    to_jlong, with_original_value,
+    to_clock_kind, to_jlong, with_original_value,
 };
 use crate::jni::closable::{Closable, open_as};
 use crate::jni::key::KeyBuffer;
@@ -29,6 +29,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_make<'frame>(
     has_max_memory: jboolean,
     max_memory_bytes: jlong,
     now_ms: jlong,
+    is_event_time: jboolean,
 ) -> jlong {
     Java_io_tollgate_LayeredBloomFilter_restore(
         env,
@@ -42,6 +43,7 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_make<'frame>(
         JByteArray::default(),
         JString::default(),
         now_ms,
+        is_event_time,
     )
 }
 
@@ -59,10 +61,12 @@ extern "system" fn Java_io_tollgate_LayeredBloomFilter_restore<'frame>(
     snapshot: JByteArray<'frame>,
     path: JString<'frame>,
     now_ms: jlong,
+    is_event_time: jboolean,
 ) -> jlong {
     call_with_env(&mut env, |env| {
         let window = window(window_seconds, window_nanos);
-        let mut builder = LayeredBloomFilter::builder(to_amount(expected_keys), window, false_positive_rate);
+        let mut builder = LayeredBloomFilter::builder(to_amount(expected_keys), window, false_positive_rate)
+            .clock_kind(to_clock_kind(is_event_time));
         if has_max_memory {
             builder = builder.max_memory_bytes(to_amount(max_memory_bytes));
         }

@@ -4,7 +4,7 @@ use super::{call_time, not_restored, replaced_time, window};
 use crate::file;
 use crate::jni::boundary::{
     JavaException, Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, into_handle, to_amount,
-    to_jlong, with_original_value,
+    to_clock_kind, to_jlong, with_original_value,
 };
 use crate::jni::closable::{Closable, open_as};
 use crate::jni::key::KeyBuffer;
@@ -13,7 +13,7 @@ use crate::jni::snapshot::{copy_of, to_array};
 use crate::{KeyLimiter, Quota, Refused};
 use jni::EnvUnowned;
 use jni::objects::{JByteArray, JClass, JString};
-use jni::sys::{jdouble, jint, jlong};
+use jni::sys::{jboolean, jdouble, jint, jlong};
 use std::path::Path;
 use std::time::Duration;
 
@@ -70,10 +70,11 @@ extern "system" fn Java_io_tollgate_KeyLimiter_make<'frame>(
     snapshot: JByteArray<'frame>,
     path: JString<'frame>,
     now_ms: jlong,
+    is_event_time: jboolean,
 ) -> jlong {
     call_with_env(&mut env, |env| {
         let is_given = |bit| given & bit != 0;
-        let mut builder = KeyLimiter::builder();
+        let mut builder = KeyLimiter::builder().clock_kind(to_clock_kind(is_event_time));
         if is_given(given::KEY_LIMIT) {
             builder = builder.key_limit(key_limit(keys)?.unwrap_or(u64::MAX));
         }

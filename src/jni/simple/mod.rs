@@ -15,13 +15,20 @@ use jni::sys::{jint, jlong};
 use std::io;
 use std::time::Duration;
 
-/// The reading of a clock that Java has replaced. `None` for `ClockReading.SYSTEM`.
+/// `ClockReading.SYSTEM`.
+const SYSTEM_CLOCK: jlong = -1;
+
+/// The reading of a clock that Java has replaced, or `None` for the system's clock.
+/// `Long.MIN_VALUE` keeps its bits, which mean that the clock has no time yet.
 #[inline(always)]
 fn replaced_time(now_ms: jlong) -> Option<u64> {
-    u64::try_from(now_ms).ok()
+    (now_ms != SYSTEM_CLOCK).then_some(now_ms as u64)
 }
 
 /// The time of a call: what Java has passed, or else what the system's `clock` shows.
+///
+/// An object cannot read a clock that Java has replaced. Its own `clock` then keeps showing the time
+/// of its creation, so each call must pass this time instead.
 #[inline(always)]
 fn call_time(now_ms: jlong, clock: &Clock) -> u64 {
     replaced_time(now_ms).unwrap_or_else(|| clock.now_ms())

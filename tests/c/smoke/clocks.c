@@ -1,4 +1,4 @@
-/* An engine whose caller passes wrong or late times. */
+/* Callers that pass wrong or late times, and the two kinds of clock. */
 #include "check.h"
 
 /* First one call passes nanoseconds, and one is years ahead. Then the clock is a day ahead until it
@@ -107,7 +107,165 @@ static int a_time_out_of_range_is_an_error(uint64_t bad) {
     return 0;
 }
 
+static uint64_t read_clock(void *now) {
+    return *(uint64_t *)now;
+}
+
+/* Each object begins at a time, and its clock is then set back by a day. Only with a real clock
+ * does time go on. */
+static int the_kind_arrives(tollgate_clock_kind clock_kind) {
+    const tollgate_status ok = TOLLGATE_STATUS_OK;
+    const tollgate_key key = tollgate_integer(1);
+    const bool is_real = clock_kind == TOLLGATE_CLOCK_KIND_REAL;
+    const char *path = getenv("TOLLGATE_SMOKE_FILE");
+    uint64_t now = 48 * HOUR;
+    size_t length = 0;
+    tollgate_engine *engine = NULL;
+    tollgate_principal *alice = NULL;
+    tollgate_key_limiter *limiters[2] = {NULL};
+    tollgate_bloom_filter *filters[3] = {NULL};
+    tollgate_gcra *gcra = NULL;
+    tollgate_token_bucket *bucket = NULL;
+    tollgate_windowed_rate *rate = NULL;
+
+    tollgate_config *config = tollgate_config_new();
+    CHECK(tollgate_config_set_clock_kind(config, clock_kind, NULL, 0) == ok);
+    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == ok);
+    CHECK(tollgate_intern(engine, NAME("alice"), now, &alice) == ok);
+    CHECK(kind(tollgate_track(engine, alice, 1, now)) == TOLLGATE_KIND_ADMITTED);
+
+    tollgate_key_limiter_config *limits = tollgate_key_limiter_config_new();
+    CHECK(tollgate_key_limiter_config_set_key_limit(limits, 1) == ok);
+    CHECK(tollgate_key_limiter_config_set_max_tenants(limits, 1) == ok);
+    CHECK(tollgate_key_limiter_config_set_clock_kind(limits, clock_kind, NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_config_set_clock(limits, read_clock, &now) == ok);
+    CHECK(tollgate_key_limiter_new(limits, &limiters[0], NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_check(limiters[0], key, key).allowed);
+    CHECK(tollgate_key_limiter_save(limiters[0], path, strlen(path), NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_restore_file(limits, path, strlen(path), &limiters[1], NULL, 0) == ok);
+
+    CHECK(tollgate_bloom_filter_new_with_clock_kind(100, HOUR, 1e-6, 0, read_clock, &now, clock_kind, &filters[0], NULL,
+                                                    0) == ok);
+    CHECK(tollgate_bloom_filter_insert(filters[0], key));
+    tollgate_snapshot *snapshot = tollgate_bloom_filter_snapshot_new(filters[0]);
+    const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
+    CHECK(tollgate_snapshot_write(snapshot, path, strlen(path), NULL, 0) == ok);
+    CHECK(tollgate_bloom_filter_restore_with_clock_kind(100, HOUR, 1e-6, 0, read_clock, &now, clock_kind, bytes, length,
+                                                        &filters[1], NULL, 0) == ok);
+    CHECK(tollgate_bloom_filter_restore_file_with_clock_kind(100, HOUR, 1e-6, 0, read_clock, &now, clock_kind, path,
+                                                             strlen(path), &filters[2], NULL, 0) == ok);
+
+    CHECK(tollgate_gcra_new_with_clock_kind(1, 1, now, clock_kind, &gcra, NULL, 0) == ok);
+    CHECK(tollgate_token_bucket_new_with_clock_kind(1, 1, now, clock_kind, &bucket, NULL, 0) == ok);
+    CHECK(tollgate_windowed_rate_new_with_clock_kind(TOLLGATE_POLICY_SLIDING, 2, 1000, clock_kind, &rate, NULL, 0) ==
+          ok);
+    CHECK(tollgate_gcra_charge(gcra, now) == 0 && tollgate_token_bucket_charge(bucket, 1, now) == 0);
+    tollgate_windowed_rate_record(rate, 100, now);
+
+    int refills = 0;
+    for (now = 24 * HOUR; now < 27 * HOUR; now += 60000) {
+        tollgate_sweep(engine, now);
+        tollgate_key_limiter_tenants(limiters[0]);
+        tollgate_key_limiter_tenants(limiters[1]);
+        for (int n = 0; n < 3; n++) {
+            tollgate_bloom_filter_insert(filters[n], tollgate_integer(2));
+        }
+        refills += tollgate_gcra_charge(gcra, now) == 0;
+        tollgate_token_bucket_charge(bucket, 0, now);
+        tollgate_windowed_rate_record(rate, 0, now);
+    }
+    CHECK(tollgate_contains(engine, alice, 1, now) != is_real);
+    for (int n = 0; n < 2; n++) {
+        CHECK(tollgate_key_limiter_is_active(limiters[n], key, key) != is_real);
+        tollgate_key_limiter_free(limiters[n]);
+    }
+    for (int n = 0; n < 3; n++) {
+        CHECK(tollgate_bloom_filter_contains(filters[n], key) != is_real);
+        tollgate_bloom_filter_free(filters[n]);
+    }
+    CHECK((refills > 0) == is_real && (tollgate_token_bucket_tokens(bucket, now) > 0) == is_real);
+    CHECK((tollgate_windowed_rate_per_second(rate, now) > 0) != is_real && remove(path) == 0);
+    tollgate_windowed_rate_free(rate);
+    tollgate_token_bucket_free(bucket);
+    tollgate_gcra_free(gcra);
+    tollgate_snapshot_free(snapshot);
+    tollgate_key_limiter_config_free(limits);
+    tollgate_principal_free(alice);
+    tollgate_engine_free(engine);
+    tollgate_config_free(config);
+    return 0;
+}
+
+static int there_is_no_third_kind(void) {
+    const tollgate_status range = TOLLGATE_STATUS_OUT_OF_RANGE;
+    char error[160] = "";
+    tollgate_gcra *gcra = NULL;
+    tollgate_bloom_filter *filter = NULL;
+    tollgate_config *config = tollgate_config_new();
+    CHECK(tollgate_config_set_clock_kind(config, 2, error, sizeof error) == range);
+    CHECK(strcmp(error, "clock_kind = 2: must be 0 (real) or 1 (event time)") == 0);
+    CHECK(tollgate_key_limiter_config_set_clock_kind(NULL, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_gcra_new_with_clock_kind(1, 1, 0, 2, &gcra, NULL, 0) == range);
+    CHECK(tollgate_bloom_filter_restore_with_clock_kind(1, HOUR, 0.1, 0, NULL, NULL, 2, NULL, 0, &filter, NULL, 0) ==
+          range);
+    CHECK(gcra == NULL && filter == NULL);
+    tollgate_config_free(config);
+    return 0;
+}
+
+/* A real clock shows a date 300 days ahead for one call. Each minute brings a key, under a quota of
+ * 100 an hour. The service restarts after a day. */
+static int one_reading_does_not_lock_a_limiter(void) {
+    const tollgate_status ok = TOLLGATE_STATUS_OK;
+    const uint64_t start = 1800000000000u, minutes_a_day = 1440;
+    const char *path = getenv("TOLLGATE_SMOKE_FILE");
+    uint64_t now = start;
+    tollgate_key_limiter *limiter = NULL;
+    tollgate_key_limiter_config *config = tollgate_key_limiter_config_new();
+    CHECK(tollgate_key_limiter_config_set_quota(config, 100, 1, NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_config_set_max_tenants(config, 10) == ok);
+    CHECK(tollgate_key_limiter_config_set_clock(config, read_clock, &now) == ok);
+    CHECK(tollgate_key_limiter_config_set_clock_kind(config, TOLLGATE_CLOCK_KIND_REAL, NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_new(config, &limiter, NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_check(limiter, tollgate_text("other"), tollgate_integer(0)).allowed);
+    now = start + 300 * minutes_a_day * 60000;
+    CHECK(tollgate_key_limiter_check(limiter, tollgate_text("other"), tollgate_integer(0)).allowed);
+    int refused = 0;
+    for (uint64_t minute = 0; minute < 2 * minutes_a_day; minute++) {
+        now = start + minute * 60000;
+        if (minute == minutes_a_day) {
+            CHECK(tollgate_key_limiter_save(limiter, path, strlen(path), NULL, 0) == ok);
+            tollgate_key_limiter_free(limiter);
+            CHECK(tollgate_key_limiter_restore_file(config, path, strlen(path), &limiter, NULL, 0) == ok);
+        }
+        refused += !tollgate_key_limiter_check(limiter, tollgate_text("acme"), tollgate_integer(minute)).allowed;
+    }
+    CHECK(refused == 0 && remove(path) == 0);
+    tollgate_key_limiter_free(limiter);
+    tollgate_key_limiter_config_free(config);
+    return 0;
+}
+
+static int a_key_from_before_the_first_time_stays_for_a_window(void) {
+    const uint64_t first = 1800000000000u;
+    uint64_t now = UINT64_MAX;
+    tollgate_bloom_filter *filter = NULL;
+    CHECK(tollgate_bloom_filter_new_with(100, HOUR, 1e-6, 0, read_clock, &now, &filter, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_bloom_filter_insert(filter, tollgate_integer(1)));
+    now = first;
+    CHECK(tollgate_bloom_filter_insert(filter, tollgate_integer(2)));
+    now = first + HOUR;
+    CHECK(tollgate_bloom_filter_contains(filter, tollgate_integer(1)));
+    now = first + 2 * HOUR;
+    CHECK(!tollgate_bloom_filter_contains(filter, tollgate_integer(1)));
+    tollgate_bloom_filter_free(filter);
+    return 0;
+}
+
 int test_clocks(void) {
     return a_time_out_of_range_is_an_error(TOLLGATE_MAX_TIME_MS + 1) || a_time_out_of_range_is_an_error((uint64_t)-5) ||
-           wrong_times() || a_late_clock() || a_monotonic_clock(true) || a_monotonic_clock(false);
+           wrong_times() || a_late_clock() || a_monotonic_clock(true) || a_monotonic_clock(false) ||
+           the_kind_arrives(TOLLGATE_CLOCK_KIND_REAL) || the_kind_arrives(TOLLGATE_CLOCK_KIND_EVENT_TIME) ||
+           there_is_no_third_kind() || one_reading_does_not_lock_a_limiter() ||
+           a_key_from_before_the_first_time_stays_for_a_window();
 }

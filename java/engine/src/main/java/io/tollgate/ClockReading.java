@@ -15,10 +15,11 @@ final class ClockReading {
             return SYSTEM;
         }
         long millis = replaced.millis();
-        // The lowest value is the watermark of a stream that has had no event.
+        // The lowest value is the watermark of a stream that has had no event. The library reads
+        // its bits as "no time yet".
         if (millis < 0 && millis != Long.MIN_VALUE) {
             throw new IllegalArgumentException("the clock shows " + millis + " ms, but must show 0 or more");
         }
-        return Math.max(0, millis);
+        return millis;
     }
 }

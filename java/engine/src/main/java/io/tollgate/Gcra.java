@@ -10,7 +10,7 @@ import java.lang.ref.Reference;
  * <p>A bucket keeps its rate only if its capacity covers a step of the caller's clock. With a
  * capacity of 1 and steps of 4 ms, as few as 250 charges may pass per second.
  *
- * <p>Times are milliseconds from any origin. The bucket follows a clock that is set back.
+ * <p>Times are milliseconds from any origin. {@link ClockKind} has their rules.
  * A negative time throws. Closing works as in {@link Tollgate}.
  */
 public final class Gcra extends NativeObject {
@@ -19,7 +19,7 @@ public final class Gcra extends NativeObject {
     }
 
     /**
-     * Creates a full bucket. Loads the native library on the first use.
+     * Creates a full bucket for a real clock. Loads the native library on the first use.
      *
      * @param perHour new tokens per hour, a finite number above 0
      * @param capacity the highest number of tokens, finite and above 0; below 1 it counts as 1
@@ -27,9 +27,14 @@ public final class Gcra extends NativeObject {
      * @throws TollgateNativeException if the native library cannot be used
      */
     public static Gcra full(double perHour, double capacity, long nowMs) {
+        return full(perHour, capacity, nowMs, ClockKind.REAL);
+    }
+
+    /** Does the same as {@link #full(double, double, long)}, for times of the given kind. */
+    public static Gcra full(double perHour, double capacity, long nowMs, ClockKind clockKind) {
         ensureNotNegative("nowMs", nowMs);
         NativeLibrary.load(null);
-        return new Gcra(make(perHour, capacity, nowMs));
+        return new Gcra(make(perHour, capacity, nowMs, clockKind.isEventTime()));
     }
 
     /**
@@ -60,7 +65,7 @@ public final class Gcra extends NativeObject {
 
     // Implemented in src/jni/gcra.rs.
 
-    private static native long make(double perHour, double capacity, long nowMs);
+    private static native long make(double perHour, double capacity, long nowMs, boolean isEventTime);
 
     private static native void free(long handle);
 

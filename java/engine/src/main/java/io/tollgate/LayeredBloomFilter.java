@@ -261,6 +261,7 @@ public final class LayeredBloomFilter extends NativeObject {
         private boolean hasMaxMemory;
         private long maxMemoryBytes;
         private InstantSource clock;
+        private ClockKind clockKind = ClockKind.EVENT_TIME;
 
         private Builder(long expectedKeys, Duration window, double falsePositiveRate) {
             this.expectedKeys = expectedKeys;
@@ -276,15 +277,23 @@ public final class LayeredBloomFilter extends NativeObject {
         }
 
         /**
-         * Replaces the system's monotonic clock, with the time of events for example. If the clock
-         * goes back by up to a year, the filter's time stands still until it has caught up.
+         * Replaces the system's monotonic clock. Its times count as those of events, unless {@link
+         * #clockKind} says otherwise.
          *
-         * <p>That also holds across a restore, if the clock shows dates. A clock that starts near 0
-         * may begin again at a restore. {@link Long#MIN_VALUE} milliseconds mean that it has no
-         * time yet. For any other time before 1970, a call throws {@link IllegalArgumentException}.
+         * <p>{@link Long#MIN_VALUE} milliseconds mean that it has no time yet. For any other time
+         * before 1970, a call throws {@link IllegalArgumentException}.
          */
         public Builder clock(InstantSource clock) {
             this.clock = Objects.requireNonNull(clock, "clock");
+            return this;
+        }
+
+        /**
+         * Says what a replaced {@link #clock} is. Default: {@link ClockKind#EVENT_TIME}. Choose
+         * {@link ClockKind#REAL} for a date, or for the time since your program's start.
+         */
+        public Builder clockKind(ClockKind kind) {
+            clockKind = Objects.requireNonNull(kind, "kind");
             return this;
         }
 
@@ -304,7 +313,8 @@ public final class LayeredBloomFilter extends NativeObject {
                     falsePositiveRate,
                     hasMaxMemory,
                     maxMemoryBytes,
-                    ClockReading.of(clock));
+                    ClockReading.of(clock),
+                    clockKind.isEventTime());
             return new LayeredBloomFilter(handle, clock);
         }
 
@@ -343,7 +353,8 @@ public final class LayeredBloomFilter extends NativeObject {
                     maxMemoryBytes,
                     snapshot,
                     path,
-                    ClockReading.of(clock));
+                    ClockReading.of(clock),
+                    clockKind.isEventTime());
             return new LayeredBloomFilter(handle, clock);
         }
     }
@@ -358,7 +369,8 @@ public final class LayeredBloomFilter extends NativeObject {
             double falsePositiveRate,
             boolean hasMaxMemory,
             long maxMemoryBytes,
-            long nowMs);
+            long nowMs,
+            boolean isEventTime);
 
     private static native long restore(
             long expectedKeys,
@@ -369,7 +381,8 @@ public final class LayeredBloomFilter extends NativeObject {
             long maxMemoryBytes,
             byte[] snapshot,
             String path,
-            long nowMs)
+            long nowMs,
+            boolean isEventTime)
             throws IOException;
 
     private static native void free(long handle);

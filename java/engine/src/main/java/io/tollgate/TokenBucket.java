@@ -13,7 +13,7 @@ import java.lang.ref.Reference;
  * bucket.tokens(0);         // -60.0
  * }</pre>
  *
- * <p>Times are milliseconds from any origin. The bucket follows a clock that is set back.
+ * <p>Times are milliseconds from any origin. {@link ClockKind} has their rules.
  * A negative time throws. A negative amount gives tokens back, up to the capacity, and NaN
  * counts as 0. Closing works as in {@link Tollgate}.
  */
@@ -23,7 +23,7 @@ public final class TokenBucket extends NativeObject {
     }
 
     /**
-     * Creates a full bucket. Loads the native library on the first use.
+     * Creates a full bucket for a real clock. Loads the native library on the first use.
      *
      * @param perSecond new tokens per second, a finite number above 0
      * @param capacity the highest number of tokens, finite and above 0. Kafka uses N * W * Q, for N
@@ -32,9 +32,14 @@ public final class TokenBucket extends NativeObject {
      * @throws TollgateNativeException if the native library cannot be used
      */
     public static TokenBucket full(double perSecond, double capacity, long nowMs) {
+        return full(perSecond, capacity, nowMs, ClockKind.REAL);
+    }
+
+    /** Does the same as {@link #full(double, double, long)}, for times of the given kind. */
+    public static TokenBucket full(double perSecond, double capacity, long nowMs, ClockKind clockKind) {
         ensureNotNegative("nowMs", nowMs);
         NativeLibrary.load(null);
-        return new TokenBucket(make(perSecond, capacity, nowMs));
+        return new TokenBucket(make(perSecond, capacity, nowMs, clockKind.isEventTime()));
     }
 
     /**
@@ -82,7 +87,7 @@ public final class TokenBucket extends NativeObject {
 
     // Implemented in src/jni/token_bucket.rs.
 
-    private static native long make(double perSecond, double capacity, long nowMs);
+    private static native long make(double perSecond, double capacity, long nowMs, boolean isEventTime);
 
     private static native void free(long handle);
 

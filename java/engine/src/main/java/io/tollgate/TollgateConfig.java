@@ -20,7 +20,7 @@ public final class TollgateConfig {
     static final int MAX_PRINCIPALS = 1 << 5;
     static final int MAX_MEMORY_BYTES = 1 << 6;
     static final int LIMITER = 1 << 7;
-    static final int MONOTONIC_CLOCK = 1 << 8;
+    static final int EVENT_TIME = 1 << 8;
 
     final int given;
     final long windowMs;
@@ -204,13 +204,18 @@ public final class TollgateConfig {
             return this;
         }
 
+        /** Says what the times of the calls are. Default: {@link ClockKind#REAL}. */
+        public Builder clockKind(ClockKind kind) {
+            given = kind.isEventTime() ? given | EVENT_TIME : given & ~EVENT_TIME;
+            return this;
+        }
+
         /**
-         * Promises that the caller's clock never goes back or jumps, like {@link System#nanoTime}.
-         * The engine then takes no time for a correction of the clock. Default: false.
+         * Promises that time only goes forward, which is {@link ClockKind#EVENT_TIME}. Default:
+         * false. Do not promise it for a clock that begins again at a restore.
          */
         public Builder monotonicClock(boolean isMonotonic) {
-            given = isMonotonic ? given | MONOTONIC_CLOCK : given & ~MONOTONIC_CLOCK;
-            return this;
+            return clockKind(isMonotonic ? ClockKind.EVENT_TIME : ClockKind.REAL);
         }
 
         /**

@@ -13,7 +13,7 @@ import java.util.Objects;
  * double perSecond = rate.perSecond(nowMs);
  * }</pre>
  *
- * <p>Times are milliseconds from any origin. The rate follows a clock that is set back. A
+ * <p>Times are milliseconds from any origin. {@link ClockKind} has their rules. A
  * negative time throws. Closing works as in {@link Tollgate}.
  */
 public final class WindowedRate extends NativeObject {
@@ -41,7 +41,7 @@ public final class WindowedRate extends NativeObject {
     }
 
     /**
-     * Creates a rate without events. Loads the native library on the first use.
+     * Creates a rate without events, for a real clock. Loads the native library on the first use.
      *
      * @param samples 1 to 1000
      * @param sampleMs the length of a sample in milliseconds, 1 to 2592000000 (thirty days)
@@ -49,9 +49,14 @@ public final class WindowedRate extends NativeObject {
      * @throws TollgateNativeException if the native library cannot be used
      */
     public static WindowedRate create(Policy policy, int samples, long sampleMs) {
+        return create(policy, samples, sampleMs, ClockKind.REAL);
+    }
+
+    /** Does the same as {@link #create(Policy, int, long)}, for times of the given kind. */
+    public static WindowedRate create(Policy policy, int samples, long sampleMs, ClockKind clockKind) {
         Objects.requireNonNull(policy, "policy");
         NativeLibrary.load(null);
-        return new WindowedRate(make(policy.ordinal(), samples, sampleMs));
+        return new WindowedRate(make(policy.ordinal(), samples, sampleMs, clockKind.isEventTime()));
     }
 
     /**
@@ -113,7 +118,7 @@ public final class WindowedRate extends NativeObject {
 
     // Implemented in src/jni/windowed_rate.rs.
 
-    private static native long make(int policy, int samples, long sampleMs);
+    private static native long make(int policy, int samples, long sampleMs, boolean isEventTime);
 
     private static native void free(long handle);
 

@@ -40,10 +40,8 @@
  * <p>The engine has no clock. Each call takes the time in milliseconds, from any origin that stays
  * the same for one object, such as {@code System.nanoTime() / 1_000_000} since the program's start.
  * A negative time throws, and so does one above {@link io.tollgate.Tollgate#MAX_TIME_MS}.
- * A late time counts as the latest one. A time that is more than a year ahead is ignored. If the
- * clock is set back, the engine goes on with the new time after at most fifteen minutes, or after
- * six calls on a host that calls seldom. {@link io.tollgate.TollgateTotals#timeJumps} counts such
- * jumps.
+ * {@link io.tollgate.ClockKind} says what becomes of times that are late or wrong, and {@link
+ * io.tollgate.TollgateTotals#timeJumps} counts the jumps of the clock.
  *
  * <p>The engine is native code, from this jar or from a given file; see
  * {@link io.tollgate.TollgateConfig}. The library stays mapped (0.8 MB) until the threads that
