@@ -259,7 +259,7 @@ void a_filter_opens_only_a_filters_file(const std::string& path) {
 void a_filter_from_rust_has_the_same_keys() {
     const std::string source = __FILE__;
     const std::string path = source.substr(0, source.rfind('/')) + "/../compat/filter-1/908509d0-filter.tollgate";
-    auto now = 0ms;
+    std::chrono::milliseconds now = 30min; // the time of the save
     const auto config = BloomFilterConfig().clock([&] { return now; });
     const auto filter = must(LayeredBloomFilter::try_restore_file(1000, 1h, 0.001, path, config));
     CHECK(filter.contains(199) && !filter.contains(200) && filter.contains(-1) && filter.contains("zo\xc3\xab"));
@@ -267,7 +267,7 @@ void a_filter_from_rust_has_the_same_keys() {
     std::array<std::uint8_t, 16> v6{};
     CHECK(inet_pton(AF_INET, "192.0.2.1", v4.data()) == 1 && filter.contains(v4));
     CHECK(inet_pton(AF_INET6, "2001:db8::1", v6.data()) == 1 && filter.contains(v6));
-    now = 1h;
+    now += 1h;
     CHECK(filter.estimated_keys() == 5);
 }
 

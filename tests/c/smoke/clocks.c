@@ -1,8 +1,8 @@
 /* Callers that pass wrong or late times, and the two kinds of clock. */
 #include "check.h"
 
-/* First one call passes nanoseconds, and one is years ahead. Then the clock is a day ahead until it
- * is corrected. */
+/* One call passes nanoseconds. One is years ahead, which counts as a pause. Then the clock is right
+ * again, and the engine follows it. */
 static int wrong_times(void) {
     const uint64_t now = 1800000000000u, day = 24 * HOUR;
     tollgate_engine *engine = NULL;
@@ -15,9 +15,9 @@ static int wrong_times(void) {
     CHECK(tollgate_intern(engine, NAME("alice"), now, &alice) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 1, now)) == TOLLGATE_KIND_ADMITTED);
     CHECK(kind(tollgate_track(engine, alice, 1, now * 1000000)) == TOLLGATE_KIND_THROTTLED);
-    CHECK(kind(tollgate_track(engine, alice, 1, now + 1000 * day)) == TOLLGATE_KIND_KNOWN);
+    CHECK(kind(tollgate_track(engine, alice, 1, now)) == TOLLGATE_KIND_KNOWN);
     CHECK(kind(tollgate_track(engine, alice, 2, now)) == TOLLGATE_KIND_THROTTLED);
-    CHECK(kind(tollgate_track(engine, alice, 2, now + day)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(kind(tollgate_track(engine, alice, 2, now + 1000 * day)) == TOLLGATE_KIND_ADMITTED);
     for (uint64_t minute = 0; minute < 10; minute++) {
         CHECK(kind(tollgate_track(engine, alice, 3, now + minute * 60000)) == TOLLGATE_KIND_THROTTLED);
     }
@@ -30,7 +30,7 @@ static int wrong_times(void) {
     return 0;
 }
 
-/* A board without a battery starts in 1970. A minute after its clock is right, time goes on. */
+/* A board without a battery starts in 1970. The step to the right date counts as a pause. */
 static int a_late_clock(void) {
     const uint64_t now = 1800000000000u;
     tollgate_engine *engine = NULL;
@@ -41,10 +41,9 @@ static int a_late_clock(void) {
     tollgate_principal *alice = NULL;
     CHECK(tollgate_intern(engine, NAME("alice"), 5000, &alice) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 1, 5000)) == TOLLGATE_KIND_ADMITTED);
-    for (uint64_t second = 0; second <= 60; second++) {
-        CHECK(kind(tollgate_track(engine, alice, 2, now + 1000 * second)) == TOLLGATE_KIND_THROTTLED);
-    }
-    CHECK(kind(tollgate_track(engine, alice, 2, now + HOUR)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(kind(tollgate_track(engine, alice, 2, now)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(kind(tollgate_track(engine, alice, 3, now + HOUR - 1)) == TOLLGATE_KIND_THROTTLED);
+    CHECK(kind(tollgate_track(engine, alice, 3, now + HOUR)) == TOLLGATE_KIND_ADMITTED);
     CHECK(kind(tollgate_track(engine, alice, 1, now + 2 * HOUR)) == TOLLGATE_KIND_ADMITTED);
     tollgate_principal_free(alice);
     tollgate_engine_free(engine);

@@ -417,9 +417,10 @@ class TollgateTest {
             gate.setQuota("alice", 1, 0.0, now);
             assertTrue(Decision.isAdmitted(gate.track(alice, 1, now)));
             assertThrows(IllegalArgumentException.class, () -> gate.track(alice, 1, now * 1_000_000));
-            assertTrue(Decision.isKnown(gate.track(alice, 1, now * 2)));
+            assertTrue(Decision.isKnown(gate.track(alice, 1, now)));
             assertTrue(Decision.isThrottled(gate.track(alice, 2, now)));
-            assertTrue(Decision.isAdmitted(gate.track(alice, 2, now + 24 * hour)));
+            // A time that is decades ahead counts as a pause. Then the clock is right again.
+            assertTrue(Decision.isAdmitted(gate.track(alice, 2, now * 2)));
             for (int minute = 0; minute < 10; minute++) {
                 assertTrue(Decision.isThrottled(gate.track(alice, 3, now + minute * 60_000)));
             }
