@@ -458,3 +458,31 @@ fn max_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
     let keys = (length + length / 4).min(config.max_memory_bytes());
     BYTES_PER_ENGINE + config.bytes_of_slots(config.max_principals()) + principals + keys
 }
+
+#[cfg(all(test, not(tollgate_loom)))]
+mod tests {
+    use super::*;
+    use std::time::Duration;
+    use std::{fs, thread};
+
+    /// A save waits behind an earlier one, and a limit is set meanwhile.
+    #[test]
+    fn a_save_takes_its_snapshot_when_its_turn_has_come() {
+        let path = std::env::temp_dir().join(format!("tollgate-engine-save-{}", std::process::id()));
+        let config = Config::builder().build().unwrap();
+        let engine = Engine::new(config.clone());
+        thread::scope(|scope| {
+            let earlier_snapshot = || {
+                scope.spawn(|| engine.save(&path, 0).unwrap());
+                // This gives a save that does not wait the time to take its snapshot.
+                thread::sleep(Duration::from_millis(100));
+                engine.set_key_limit("blocked", Some(0), 0).unwrap();
+                Ok([])
+            };
+            file::save(&path, earlier_snapshot).unwrap();
+        });
+        let (restored, _) = Engine::restore(config, &fs::read(&path).unwrap(), 0).unwrap();
+        assert_eq!(restored.key_limit(&restored.intern("blocked", 0)), Some(0));
+        fs::remove_file(&path).unwrap();
+    }
+}

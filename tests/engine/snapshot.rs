@@ -423,27 +423,6 @@ fn a_restore_counts_the_active_keys_that_it_leaves_out() {
     }
 }
 
-/// Timers save beside a thread that sets a limit and saves it.
-#[test]
-fn an_older_save_never_replaces_a_newer_one() {
-    let path = std::env::temp_dir().join(format!("tollgate-engine-save-{}", std::process::id()));
-    let engine = lived_in();
-    let saved_limit = || {
-        let (after, _) = restore(builder(), &snapshot::read_file(&path).unwrap(), HOUR);
-        after.key_limit(&after.intern("blocked", HOUR))
-    };
-    for limit in 0..20 {
-        std::thread::scope(|scope| {
-            scope.spawn(|| (0..2).for_each(|_| engine.save(&path, HOUR).unwrap()));
-            scope.spawn(|| engine.save(&path, HOUR).unwrap());
-            engine.set_key_limit("blocked", Some(limit), HOUR).unwrap();
-            engine.save(&path, HOUR).unwrap();
-        });
-        assert_eq!(saved_limit(), Some(limit));
-    }
-    fs::remove_file(&path).unwrap();
-}
-
 #[test]
 fn a_file_is_replaced_whole_or_not_at_all() {
     let folder =
