@@ -102,7 +102,8 @@ public final class HeapBudget {
         coordinators = new Coordinators(brokers, logs, usage, this::wake, parts);
         UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, coordinators, diagnostics);
         packer = new Packer(jvm, planner, logs, usage, steps);
-        dependence = new Dependence(jvm, planner, brokers, logs, usage, stockLimit);
+        space = new DiskSpace(jvm, logs, usage, shares);
+        dependence = new Dependence(jvm, planner, brokers, logs, usage, stockLimit, space);
         ids = new IdPacker(jvm, planner, usage, stockLimit, dependence, steps, faults, this::wake);
         responses = ResponseAllowance.ofFreeHeap(jvm, planner, usage, stockLimit);
         idWalks = new IdWalks(jvm, stockLimit, responses, faults);
@@ -110,7 +111,6 @@ public final class HeapBudget {
         merger = new Merger(planner, logs, usage, stockLimit);
         refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
         sensors = new Sensors(usage, jvm, steps, planner, parts);
-        space = new DiskSpace(jvm, logs, usage, shares);
         disks = new Disks(jvm, planner, logs, space, canPack, faults::add);
         storeFiles = new StoreFiles(jvm, space, faults::add);
         mover = new Mover(jvm, planner, logs, usage, stockLimit, storeFiles, steps);

@@ -11,6 +11,7 @@ import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Lasting;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -39,6 +40,7 @@ public final class Dependence {
     private final TrackedLogs logs;
     private final Usage usage;
     private final StockLimit stockLimit;
+    private final DiskSpace space;
     private final Lasting unwritten = new Lasting();
 
     /** Whether the log has yet to say that this broker's start does not read the files. */
@@ -62,13 +64,21 @@ public final class Dependence {
     @GuardedBy("this")
     private long windowBeganMs;
 
-    public Dependence(Jvm jvm, Planner planner, Brokers brokers, TrackedLogs logs, Usage usage, StockLimit stockLimit) {
+    public Dependence(
+            Jvm jvm,
+            Planner planner,
+            Brokers brokers,
+            TrackedLogs logs,
+            Usage usage,
+            StockLimit stockLimit,
+            DiskSpace space) {
         this.jvm = jvm;
         this.planner = planner;
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
         this.stockLimit = stockLimit;
+        this.space = space;
         windowBeganMs = jvm.nowMs();
     }
 
@@ -127,7 +137,10 @@ public final class Dependence {
             Needs next = stored.min(range.max).max(range.min);
             try {
                 if (!next.equals(stored)) {
-                    next.write(disk);
+                    Closeable claim = claim(disk, stored, next);
+                    try (claim) {
+                        next.write(disk);
+                    }
                 }
             } catch (IOException e) {
                 requested = null;
@@ -142,5 +155,15 @@ public final class Dependence {
                     + " the command line names no plain file of settings. The broker depends on the agent, so run the"
                     + " jar's command check before you upgrade Kafka");
         }
+    }
+
+    /** Claims the block of the next file, which may be the one that Kafka's last snapshot needs. */
+    private Closeable claim(Path disk, Needs stored, Needs next) throws IOException {
+        if (next.equals(Needs.NONE)) {
+            return () -> {};
+        }
+        return stored.equals(Needs.NONE)
+                ? space.claim(disk, DiskSpace.BLOCK_BYTES)
+                : space.borrow(disk, DiskSpace.BLOCK_BYTES);
     }
 }

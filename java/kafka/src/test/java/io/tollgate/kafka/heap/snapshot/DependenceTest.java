@@ -177,6 +177,17 @@ class DependenceTest {
     }
 
     @Test
+    void the_file_takes_no_block_that_kafka_needs() {
+        machine.freeBytes = () -> 3 * DiskSpace.BLOCK_BYTES;
+        log.write(0, STOCK + 1);
+        assertEquals(Needs.NONE, afterTick());
+        assertEquals(1, linesWith("Tollgate cannot update"));
+
+        machine.freeBytes = () -> Long.MAX_VALUE;
+        assertEquals(ENTRIES, afterTick());
+    }
+
+    @Test
     void a_broker_whose_start_is_not_checked_says_so_once_it_depends_on_the_agent() {
         budget.dependence().noteUncheckedStart();
         afterTick();
