@@ -64,6 +64,8 @@ class RealSizesIT {
         BrokerBuilder settings = version.guarded("sizes")
                 .jvmArgument("-XX:-UseG1GC")
                 .jvmArgument("-XX:+Use" + collector + "GC")
+                // The JDK would drop over a megabyte of its caches within some comparison.
+                .jvmArgument("-XX:SoftRefLRUPolicyMSPerMB=3600000")
                 .property(Guarded.MAX_THROTTLE, "5")
                 // The agent counts more often then.
                 .jvmArgument(Guarded.heapWindow(WINDOW_MS));
