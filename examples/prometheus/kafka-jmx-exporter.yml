@@ -269,7 +269,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>StoreBytes:'
     name: tollgate_store_bytes
     type: GAUGE
-    help: "The size of the store's open files in the log directories."
+    help: "The size of the store's files in the log directories."
   - pattern: '^kafka.server<type=ProducerIds><>StoreWrittenBytes:'
     name: tollgate_store_written_bytes_total
     type: COUNTER

@@ -19,8 +19,10 @@ import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.pack.RunPool;
 import io.tollgate.kafka.seen.OldProducers;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -83,6 +85,12 @@ public final class LogEvents implements TrackedLog.Listener {
         this.faults = faults;
     }
 
+    /** Prepares the disk for Kafka's load of the log in this directory. */
+    public void willLoad(Path directory) {
+        storeFiles.willLoad(directory);
+        disks.willLoad(directory);
+    }
+
     /**
      * Begins to track a log whose {@code ProducerStateManager} Kafka has just created.
      *
@@ -108,7 +116,7 @@ public final class LogEvents implements TrackedLog.Listener {
         oldProducers.opened(log);
         packer.assistAfterLoad(planner.current(Phase.LOADING), log);
         mover.assistAfterLoad(log);
-        storeFiles.tidyLater(log);
+        storeFiles.opened(log);
         disks.opened(log);
         reportLoad(log);
         if (log.size().entries() > 0) {
@@ -206,6 +214,11 @@ public final class LogEvents implements TrackedLog.Listener {
     @Override
     public int maxListed(TrackedLog log) {
         return lists.maxListed(log);
+    }
+
+    @Override
+    public RunPool runPool() {
+        return storeFiles.pool();
     }
 
     /**

@@ -51,7 +51,7 @@ public final class HeapCallbacks {
             return new HashMap<>();
         }
         try {
-            budget().disks().willLoad(directory.toPath());
+            budget().events().willLoad(directory.toPath());
         } catch (Throwable e) {
             // The log must get its map all the same, or it could not load packed entries.
             failed(e);

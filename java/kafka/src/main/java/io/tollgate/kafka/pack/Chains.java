@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * Finds, checks and reads the agent's files beside the producer snapshots of one log.
@@ -26,6 +27,9 @@ public final class Chains {
     public interface Sink {
         /** Returns the log's empty store, which adopts the chain's full file. */
         EntryStore store();
+
+        /** Returns the one of Kafka's {@code log.dirs} that has the log. */
+        Path disk();
 
         /** Whether an entry of the adopted file belongs in the store. If not, it has expired. */
         boolean keeps(PackedEntry entry);
@@ -76,8 +80,8 @@ public final class Chains {
      */
     private static void read(PackedFile file, long offset, Sink sink) throws IOException {
         boolean isOwnFullFile = file.isFull() && file.id().offset() == offset;
-        if (file.isFull() && file.isSorted()) {
-            sink.store().adopt(file, entry -> (isOwnFullFile || entry.existedAt(offset)) && sink.keeps(entry));
+        Predicate<PackedEntry> isLive = entry -> (isOwnFullFile || entry.existedAt(offset)) && sink.keeps(entry);
+        if (file.isFull() && file.isSorted() && sink.store().adopt(file, sink.disk(), isLive)) {
             return;
         }
         try (PackedFileReader in = new PackedFileReader(file)) {

@@ -10,6 +10,7 @@ import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
@@ -29,7 +30,7 @@ import java.util.stream.LongStream;
 public final class EntryStore {
     /**
      * The size in bytes below which the newest run is rewritten together with new entries. So a log
-     * with few entries has one open file.
+     * with few entries has one file.
      */
     private static final long SMALL_RUN_BYTES = 64 * 1_024;
 
@@ -71,8 +72,8 @@ public final class EntryStore {
      *
      * @param failed reports a failed read, and returns the exception to throw for it
      */
-    EntryStore(Function<IOException, RuntimeException> failed) {
-        files = new RunFiles(failed);
+    EntryStore(Supplier<RunPool> pool, Function<IOException, RuntimeException> failed) {
+        files = new RunFiles(pool, failed);
     }
 
     /** Returns the number of entries. It includes expired ones until {@link #sweepNext} is done. */
@@ -90,7 +91,7 @@ public final class EntryStore {
         return fileBytes;
     }
 
-    /** Returns the number of runs, each of which has one open file. */
+    /** Returns the number of runs, each of which has one file. */
     public synchronized int runs() {
         return runs.size();
     }
@@ -186,10 +187,16 @@ public final class EntryStore {
     /**
      * Makes a full, sorted packed file the first run of an empty store. It writes nothing.
      *
+     * @param disk the one of Kafka's {@code log.dirs} that has the file
      * @param isLive whether an entry of the file belongs in the store
+     * @return false if that disk takes no hard link. The caller must then copy the entries
      */
-    synchronized void adopt(PackedFile file, Predicate<PackedEntry> isLive) throws IOException {
-        replace(List.of(), files.adopt(file, isLive));
+    synchronized boolean adopt(PackedFile file, Path disk, Predicate<PackedEntry> isLive) throws IOException {
+        Run run = files.adopt(file, disk, isLive);
+        if (run != null) {
+            replace(List.of(), run);
+        }
+        return run != null;
     }
 
     /**
@@ -303,7 +310,7 @@ public final class EntryStore {
                 .toArray();
     }
 
-    /** Closes the files. The index stays, so that a later lookup fails, and does not miss. */
+    /** Deletes the files. The index stays, so that a later lookup fails, and does not miss. */
     public synchronized void close() {
         runs.forEach(run -> run.file.close());
     }

@@ -87,6 +87,9 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
          */
         int maxListed();
 
+        /** Returns the broker's pool, which opens the files of the store. */
+        RunPool runPool();
+
         /**
          * Reports that the store has failed, and returns the exception that Kafka is to get. The
          * caller may hold any lock.
@@ -141,7 +144,7 @@ public final class ProducerMap<E> extends AbstractMap<Long, E> {
     public ProducerMap(Codec<E> codec, Owner owner) {
         this.codec = codec;
         this.owner = owner;
-        this.store = new EntryStore(owner::failed);
+        this.store = new EntryStore(owner::runPool, owner::failed);
     }
 
     public Owner owner() {

@@ -5,11 +5,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Packed entries on disk: one open file, sorted by producer ID, and its <i>index</i> in the heap,
+ * Packed entries on disk: one file, sorted by producer ID, and its <i>index</i> in the heap,
  * which is a list of {@link Extent}s. {@link RunFiles} creates runs. Not thread-safe.
  */
 final class Run {
-    /** The bytes of heap that a run and its open file take beside the extents. */
+    /** The bytes of heap that a run and the path of its file take beside the extents. */
     private static final int HEAP_BYTES = 384;
 
     /** The fraction of the file with extra batches above which a rewrite pays: an eighth. */

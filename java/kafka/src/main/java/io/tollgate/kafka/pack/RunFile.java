@@ -8,24 +8,25 @@ import java.util.function.Function;
 import java.util.zip.CRC32C;
 
 /**
- * The open file of a {@link Run}. It stays readable after its name is deleted or given to another
- * file. Thread-safe.
+ * The file of a {@link Run}, which the {@link RunPool} opens on demand. Thread-safe.
  *
- * <p>It is a {@link RandomAccessFile}, because an interrupt of one thread would close a channel for
- * all, and a memory mapping would turn an error of the disk into a crash of the JVM.
+ * <p>It is read as a {@link RandomAccessFile}, because an interrupt of one thread would close a
+ * channel for all, and a memory mapping would turn an error of the disk into a crash of the JVM.
  */
 final class RunFile {
-    private final RandomAccessFile file;
+    private final RunPool pool;
+    private final Path path;
     private final Function<IOException, RuntimeException> failed;
     private volatile boolean isClosed;
 
     /**
-     * Opens a file for reading.
+     * Takes over a file, and deletes it at {@link #close}.
      *
      * @param failed reports a failed read, and returns the exception to throw for it
      */
-    RunFile(Path path, Function<IOException, RuntimeException> failed) throws IOException {
-        this.file = new RandomAccessFile(path.toFile(), "r");
+    RunFile(RunPool pool, Path path, Function<IOException, RuntimeException> failed) {
+        this.pool = pool;
+        this.path = path;
         this.failed = failed;
     }
 
@@ -53,21 +54,24 @@ final class RunFile {
         if (isClosed) {
             throw new ClosedChannelException();
         }
-        file.seek(position);
-        file.readFully(bytes, 0, length);
+        RandomAccessFile file = pool.take(path);
+        try {
+            file.seek(position);
+            file.readFully(bytes, 0, length);
+        } finally {
+            pool.giveBack(path, file);
+        }
     }
 
     boolean isClosed() {
         return isClosed;
     }
 
-    /** Closes the file. A later read fails with a {@link ClosedChannelException} as its cause. */
+    /** Deletes the file. A later read fails with a {@link ClosedChannelException} as its cause. */
     synchronized void close() {
-        isClosed = true;
-        try {
-            file.close();
-        } catch (IOException e) {
-            // The file was only read, so nothing is lost.
+        if (!isClosed) {
+            isClosed = true;
+            pool.delete(path);
         }
     }
 }

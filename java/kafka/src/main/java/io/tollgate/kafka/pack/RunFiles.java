@@ -3,20 +3,19 @@ package io.tollgate.kafka.pack;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /**
- * Creates the {@link Run}s of one log. A run's file is either a <i>scratch file</i>, which has no
- * name and ends with the process, or the {@link PackedFile} from which the log was loaded.
+ * Creates the {@link Run}s of one log. A run's file is either a <i>scratch file</i>, which the
+ * store has written, or a hard link to the {@link PackedFile} from which the log was loaded.
  */
 final class RunFiles {
-    /**
-     * The name that a scratch file has for a moment. It is in one of Kafka's {@code log.dirs},
-     * where Kafka ignores plain files, and which it never renames or deletes.
-     */
+    /** The name under which a scratch file is created, in one of Kafka's {@code log.dirs}. */
     private static final String SCRATCH = "tollgate.scratch";
 
     /** The lock that a thread holds while its file has that name. */
@@ -24,6 +23,7 @@ final class RunFiles {
 
     private record Scratch(PackedFileWriter out, RunFile file) {}
 
+    private final Supplier<RunPool> pool;
     private final Function<IOException, RuntimeException> failed;
 
     /**
@@ -31,7 +31,8 @@ final class RunFiles {
      *
      * @param failed reports a failed read of a run, and returns the exception to throw for it
      */
-    RunFiles(Function<IOException, RuntimeException> failed) {
+    RunFiles(Supplier<RunPool> pool, Function<IOException, RuntimeException> failed) {
+        this.pool = pool;
         this.failed = failed;
     }
 
@@ -60,15 +61,10 @@ final class RunFiles {
             // A crash may have left the name behind.
             Files.deleteIfExists(path);
             PackedFileWriter out = new PackedFileWriter(path);
-            RunFile file = null;
             try {
-                file = new RunFile(path, failed);
-                Files.delete(path);
-                return new Scratch(out, file);
+                Path named = Files.move(path, RunPool.newPath(path.getParent()), StandardCopyOption.ATOMIC_MOVE);
+                return new Scratch(out, new RunFile(pool.get(), named, failed));
             } catch (IOException | RuntimeException | Error e) {
-                if (file != null) {
-                    file.close();
-                }
                 out.close();
                 throw e;
             }
@@ -76,13 +72,20 @@ final class RunFiles {
     }
 
     /**
-     * Returns a run that reads a full, sorted packed file in place. It writes nothing.
+     * Returns a run that reads a full, sorted packed file in place, through a hard link. So the
+     * run outlives the file's name, and its directory's. Returns null if this disk takes no link.
      *
      * @param isLive whether an entry of the file belongs in the run
      * @throws DamagedException if the file does not have its format
      */
-    Run adopt(PackedFile packed, Predicate<PackedEntry> isLive) throws IOException {
-        RunFile file = new RunFile(packed.path(), failed);
+    Run adopt(PackedFile packed, Path disk, Predicate<PackedEntry> isLive) throws IOException {
+        Path link = RunPool.newPath(disk);
+        try {
+            Files.createLink(link, packed.path());
+        } catch (IOException | UnsupportedOperationException e) {
+            return null;
+        }
+        RunFile file = new RunFile(pool.get(), link, failed);
         try (PackedFileReader in = new PackedFileReader(packed)) {
             Index index = new Index(file, packed.bodyAt());
             Block before = null;

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.lives;
 
 import io.tollgate.kafka.lives.Agent.Answer;
+import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -397,7 +398,7 @@ final class Broker {
         if (agent != null && agent.usedBytes() != 0) {
             throw new AssertionError(agent.usedBytes() + " bytes still count after the logs have closed");
         }
-        twins.guardedDisk.runs.checkOpenFiles(0);
+        checkStoreFiles(0);
         ended(true);
         wasSafeToRemove = isSafeToRemove;
     }
@@ -455,7 +456,7 @@ final class Broker {
         abandon();
         // Kafka never closes a log whose load has failed.
         if (partitions.stream().allMatch(one -> one.guarded != null)) {
-            twins.guardedDisk.runs.checkOpenFiles(0);
+            checkStoreFiles(0);
         }
         twins.guardedDisk.crash(crash.lossSeed());
         twins.stockDisk.crash(crash.lossSeed());
@@ -520,11 +521,18 @@ final class Broker {
                 one.compareEntries(agent != null && agent.hasBackgroundWork());
             }
         }
-        OpenRuns runs = twins.guardedDisk.runs;
-        runs.checkOpenFiles(countRuns());
+        checkStoreFiles(countRuns());
         if (!changed.isEmpty()) {
-            boolean isDeleted = runs.withoutName().stream().anyMatch(WatchedRunFile::isAdopted);
-            twins.saw("adopted file that was cleaned away", isDeleted ? 1 : 0);
+            twins.saw("adopted file that was cleaned away", twins.guardedDisk.hasLoneLink() ? 1 : 0);
+        }
+    }
+
+    /** Only the agent deletes the files that a crash has left. */
+    private void checkStoreFiles(int runs) throws IOException {
+        if (agent != null) {
+            Disk disk = twins.guardedDisk;
+            disk.runs.checkFiles(
+                    runs, Partition.files(disk.root, Disk::isOfStore).size());
         }
     }
 

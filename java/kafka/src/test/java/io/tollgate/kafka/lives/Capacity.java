@@ -41,19 +41,14 @@ final class Capacity {
         bytes += growth - free();
     }
 
-    /** A file without a name takes space until it is closed. */
     private long usedByAgent() throws IOException {
-        long sum = used(Disk::isOfAgent);
-        for (WatchedRunFile file : disk.runs.withoutName()) {
-            sum += inBlocks(file.length());
-        }
-        return sum;
+        return used(Disk::isOfAgent);
     }
 
     private long used(Predicate<Path> kind) throws IOException {
         long sum = 0;
         for (Path file : disk.files()) {
-            sum += kind.test(file) ? inBlocks(Files.size(file)) : 0;
+            sum += kind.test(file) && !Disk.isSecondName(file) ? inBlocks(Files.size(file)) : 0;
         }
         return sum;
     }

@@ -101,7 +101,7 @@ public final class Disk {
     /** Returns null for a file that is neither in a log nor the store's. */
     static Disk of(Path file) {
         Path folder = file.getParent();
-        if (isScratch(file)) {
+        if (isScratch(file) || isOfStore(file)) {
             return BY_ROOT.get(folder);
         }
         return folder == null || folder.getParent() == null ? null : BY_ROOT.get(folder.getParent());
@@ -129,7 +129,8 @@ public final class Disk {
         if (image == null) {
             Map<Path, byte[]> files = new HashMap<>();
             for (Path file : files()) {
-                files.put(file, Files.readAllBytes(file));
+                // A copy would take space, unlike a link.
+                files.put(file, isSecondName(file) ? new byte[0] : Files.readAllBytes(file));
             }
             image = new Image(files, new HashMap<>(syncedBytes));
             callsToCrash = -1;
@@ -294,6 +295,29 @@ public final class Disk {
         return file.endsWith("tollgate.scratch");
     }
 
+    static boolean isOfStore(Path file) {
+        return file.getFileName().toString().startsWith("tollgate.store-");
+    }
+
+    /** Whether the store still reads a packed file that the agent has deleted or replaced. */
+    boolean hasLoneLink() throws IOException {
+        for (Path link : runs.links) {
+            if (Files.exists(link) && namesOf(link) == 1) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether this is a second name of a packed file, which takes no space. */
+    static boolean isSecondName(Path file) throws IOException {
+        return isOfStore(file) && namesOf(file) > 1;
+    }
+
+    private static int namesOf(Path file) throws IOException {
+        return (int) Files.getAttribute(file, "unix:nlink");
+    }
+
     static boolean isSnapshot(Path file) {
         return file.toString().endsWith(".snapshot");
     }
@@ -342,6 +366,7 @@ public final class Disk {
 
     /** An error that only keeps a file from being written must cost nothing. */
     private void noteFailure(Call call, Path file) throws IOException {
+        runs.hasFailedDeletion |= call == Call.DELETE && isOfStore(file);
         // A sync opens its file for reading first.
         if (call == Call.SYNC || call == Call.READ && !isSynced(file)) {
             harmed.add(file, Excuse.UNSYNCED_FILE);
@@ -455,6 +480,15 @@ public final class Disk {
             disk.runs.opened(channel);
         }
         return channel;
+    }
+
+    public static Path createLink(Path link, Path file) throws IOException {
+        Disk disk = of(link);
+        disk.before(Call.CREATE, link);
+        Files.createLink(link, file);
+        disk.runs.links.add(link);
+        disk.runs.adoptions++;
+        return link;
     }
 
     public static byte[] readAllBytes(Path file) throws IOException {

@@ -23,6 +23,7 @@ final class KafkaLoader extends URLClassLoader {
     private static final Set<String> DISK_CALLS = Set.of(
             "java/nio/channels/FileChannel.open(Ljava/nio/file/Path;[Ljava/nio/file/OpenOption;)",
             "java/nio/file/Files.move(Ljava/nio/file/Path;Ljava/nio/file/Path;[Ljava/nio/file/CopyOption;)",
+            "java/nio/file/Files.createLink(Ljava/nio/file/Path;Ljava/nio/file/Path;)",
             "java/nio/file/Files.readAllBytes(Ljava/nio/file/Path;)",
             "java/nio/file/Files.delete(Ljava/nio/file/Path;)",
             "java/nio/file/Files.deleteIfExists(Ljava/nio/file/Path;)");

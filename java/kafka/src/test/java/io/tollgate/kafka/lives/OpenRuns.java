@@ -2,8 +2,11 @@ package io.tollgate.kafka.lives;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** The files that the agent's store has open on one {@link Disk}. It lets their reads fail. */
 final class OpenRuns {
@@ -21,6 +24,12 @@ final class OpenRuns {
 
     /** The packed files that the store has adopted in this life. */
     int adoptions;
+
+    /** The hard links to packed files that the store has made since the agent started. */
+    final Set<Path> links = new HashSet<>();
+
+    /** Whether the deletion of a file of the store has failed since the agent started. */
+    boolean hasFailedDeletion;
 
     private final List<WatchedRunFile> readers = new ArrayList<>();
     private final List<FileChannel> writers = new ArrayList<>();
@@ -42,7 +51,6 @@ final class OpenRuns {
 
     void opened(WatchedRunFile file) {
         readers.add(file);
-        adoptions += file.isAdopted() ? 1 : 0;
     }
 
     void opened(FileChannel scratch) {
@@ -71,23 +79,13 @@ final class OpenRuns {
         };
     }
 
-    /** Returns the files that take disk space although no listing shows them. */
-    List<WatchedRunFile> withoutName() throws IOException {
-        List<WatchedRunFile> files = new ArrayList<>();
-        for (WatchedRunFile file : readers) {
-            if (!file.hasName()) {
-                files.add(file);
-            }
-        }
-        return files;
-    }
-
-    /** Between two steps, each run of an open log has one open file, and no other is open. */
-    void checkOpenFiles(int runs) {
+    /** Between two steps, each run of an open log has one file, and only few of those are open. */
+    void checkFiles(int runs, int files) {
         writers.removeIf(writer -> !writer.isOpen());
-        if (readers.size() != runs || !writers.isEmpty()) {
-            throw new AssertionError("for " + runs + " runs, the store has " + readers.size()
-                    + " files open for reading and " + writers.size() + " for writing");
+        boolean hasRightFiles = hasFailedDeletion ? files >= runs : files == runs;
+        if (!hasRightFiles || readers.size() > Math.min(runs, StoreSizes.maxOpenFiles()) || !writers.isEmpty()) {
+            throw new AssertionError("for " + runs + " runs, the store has " + files + " files, " + readers.size()
+                    + " open for reading and " + writers.size() + " for writing");
         }
     }
 
@@ -97,6 +95,8 @@ final class OpenRuns {
             file.close();
         }
         writers.clear();
+        links.clear();
+        hasFailedDeletion = false;
         hasFailedRead = false;
     }
 }

@@ -15,6 +15,16 @@ public final class StoreSizes {
 
     private StoreSizes() {}
 
+    /** Returns the descriptors that the process has to spare. Lives with small runs have few. */
+    public static int freeDescriptors() {
+        return extentBytes == REAL_EXTENT_BYTES ? Integer.MAX_VALUE : extentBytes / 128;
+    }
+
+    /** Returns the most files that the store may keep open. */
+    static int maxOpenFiles() {
+        return Math.min(128, freeDescriptors() / 8);
+    }
+
     /** Draws the sizes for one life. A third of the lives have the real ones. */
     static void draw(Dice dice) {
         boolean areReal = dice.chance(33);

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owner {
     private static final long EXPIRATION_MS = 15_000;
 
+    private final RunPool pool = new RunPool();
     private final ProducerMap<PackedEntry> map = new ProducerMap<>(this, this);
     private final EntryStore store = map.store();
     private final TreeMap<Long, PackedEntry> model = new TreeMap<>();
@@ -58,6 +59,11 @@ class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owne
     @Override
     public boolean willUnpack() {
         return true;
+    }
+
+    @Override
+    public RunPool runPool() {
+        return pool;
     }
 
     @Override
@@ -105,7 +111,7 @@ class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owne
         map.clear();
         SplitSnapshot snapshot = SplitSnapshot.open(file);
         if (snapshot.isSplit()) {
-            store.adopt(PackedFile.open(Listing.packed(disk, offset)), entry -> true);
+            assertTrue(store.adopt(PackedFile.open(Listing.packed(disk, offset)), disk, entry -> true));
         }
         snapshot.readSnapshot(0, block -> map.addBlocks(List.of(block)), entry -> map.addPacked(List.of(entry)));
         model.replaceAll((id, entry) -> entry.asInSnapshot());
@@ -202,13 +208,23 @@ class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owne
     }
 
     @Test
-    void a_small_store_has_one_open_file_and_no_name_on_the_disk() throws IOException {
+    void a_small_store_has_one_file_until_it_is_cleared() throws IOException {
         Files.write(disk.resolve("tollgate.scratch"), new byte[100]);
         for (int move = 0; move < 20; move++) {
             moveAll(Entries.nonTransactionalOnes(move * 100L, 100));
         }
         assertEquals(1, store.runs());
+        assertEquals(1, disk.toFile().list().length);
+        map.clear();
         assertEquals(List.of(), List.of(disk.toFile().list()));
+    }
+
+    @Test
+    void a_load_copies_the_entries_if_the_disk_takes_no_link() throws Exception {
+        moveAll(Entries.nonTransactionalOnes(0, 1_000));
+        reload();
+        Path snapshot = Listing.snapshot(disk, offset);
+        assertEquals(Stored.load(snapshot), Stored.load(snapshot, disk.resolve("missing")));
     }
 
     @Test
@@ -398,7 +414,7 @@ class EntryStoreTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owne
         Path file = reload();
         long wholeBytes = store.fileBytes();
         map.clear();
-        store.adopt(PackedFile.open(file), entry -> entry.existedAt(5_000));
+        store.adopt(PackedFile.open(file), disk, entry -> entry.existedAt(5_000));
         assertEquals(wholeBytes, store.fileBytes());
         try (RandomAccessFile cut = new RandomAccessFile(file.toFile(), "rw")) {
             // A read of the second half fails from here on.

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owner {
     final ProducerMap<PackedEntry> map = new ProducerMap<>(this, this);
 
+    private final RunPool pool = new RunPool();
     private long copiesUntilFault = Long.MAX_VALUE;
     private boolean hasCapacity = true;
     private int packedBeforeUnpacking;
@@ -48,6 +49,11 @@ class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Own
         map.pack(packedBeforeUnpacking);
         map.removePacked(removedBeforeUnpacking);
         return hasCapacity;
+    }
+
+    @Override
+    public RunPool runPool() {
+        return pool;
     }
 
     @Override

@@ -15,12 +15,19 @@ public final class Stored implements Chains.Sink {
     final Map<Long, PackedEntry> entries = new TreeMap<>();
 
     private final Set<Long> sinceFlush = new HashSet<>();
-    private final EntryStore store = new EntryStore(StoreException::new);
+    private final RunPool pool = new RunPool();
+    private final EntryStore store = new EntryStore(() -> pool, StoreException::new);
+    private Path disk;
 
     /** Returns the entries of a snapshot and its packed files, sorted by producer ID. */
     public static List<PackedEntry> load(Path file) throws IOException, UnusableFileException {
+        return load(file, file.getParent());
+    }
+
+    static List<PackedEntry> load(Path file, Path disk) throws IOException, UnusableFileException {
         SplitSnapshot snapshot = SplitSnapshot.open(file);
         Stored stored = new Stored();
+        stored.disk = disk;
         if (snapshot.isSplit()) {
             new Chains(file.getParent()).read(snapshot, stored);
         }
@@ -38,6 +45,11 @@ public final class Stored implements Chains.Sink {
     @Override
     public EntryStore store() {
         return store;
+    }
+
+    @Override
+    public Path disk() {
+        return disk;
     }
 
     @Override

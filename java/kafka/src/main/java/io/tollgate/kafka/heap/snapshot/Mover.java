@@ -62,6 +62,7 @@ public final class Mover {
     /** Moves entries on the background thread, from the fullest logs. It holds no log's lock. */
     public void tick(Plan plan) {
         SizeLimit limit = plan.packedLimit();
+        files.tick(usage.storeBytes() > 0);
         publishState();
         if (!isDue(plan, limit.bytes(), stockLimit.isExceeded())) {
             return;

@@ -262,6 +262,11 @@ public final class SnapshotLoads {
         }
 
         @Override
+        public Path disk() {
+            return Path.of(log.state().disk());
+        }
+
+        @Override
         public boolean keeps(PackedEntry entry) {
             boolean isExpired = entry.isExpired(nowMs, expirationMs);
             if (isExpired && log.isLoading()) {

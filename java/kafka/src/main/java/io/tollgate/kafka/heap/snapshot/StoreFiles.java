@@ -1,13 +1,16 @@
 package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Lasting;
 import io.tollgate.kafka.pack.EntryStore;
 import io.tollgate.kafka.pack.RunMerge;
+import io.tollgate.kafka.pack.RunPool;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashSet;
@@ -33,6 +36,12 @@ public final class StoreFiles {
 
     private static final long BLOCKED_MS = 60_000;
 
+    /** The pause between two counts of the process's open files, in milliseconds. They are slow. */
+    private static final long COUNT_MS = 10_000;
+
+    /** Kafka loads this log before it locks its {@code log.dirs}. */
+    private static final String METADATA_LOG = "__cluster_metadata-0";
+
     /**
      * A write into one of Kafka's {@code log.dirs}, which returns the bytes that it has written.
      */
@@ -50,11 +59,55 @@ public final class StoreFiles {
     private final Set<TrackedLog> waiting = Collections.synchronizedSet(new HashSet<>());
     private final AtomicLong writtenBytes = new AtomicLong();
     private final Lasting trouble = new Lasting();
+    private final RunPool pool = new RunPool();
+
+    /** The disks on which the files of an earlier run were deleted. */
+    @GuardedBy("cleared")
+    private final Set<Path> cleared = new HashSet<>();
+
+    /** When the background thread has last counted the open files. */
+    private long countedMs = Long.MIN_VALUE / 2;
 
     public StoreFiles(Jvm jvm, DiskSpace space, Consumer<Throwable> faults) {
         this.jvm = jvm;
         this.space = space;
         this.faults = faults;
+    }
+
+    public RunPool pool() {
+        return pool;
+    }
+
+    /**
+     * Deletes the store's files that a crash has left on this log's disk, if it is the first log
+     * there. It waits for Kafka's lock, because the files may belong to a broker that still runs.
+     */
+    public void willLoad(Path directory) {
+        Path disk = directory.toAbsolutePath().getParent();
+        synchronized (cleared) {
+            try {
+                if (!directory.endsWith(METADATA_LOG) && cleared.add(disk)) {
+                    pool.deleteLeftovers(disk);
+                }
+            } catch (IOException | DirectoryIteratorException e) {
+                AgentLog.warn("Tollgate cannot look for its old files in " + disk + " (" + e + "). Check that disk");
+            }
+        }
+    }
+
+    /** Handles a log that has been loaded. Thousands may follow, and each needs descriptors. */
+    public void opened(TrackedLog log) {
+        pool.closeIdle();
+        tidyLater(log);
+    }
+
+    /** Keeps the store's open files to what the process can spare. Only the tick may call it. */
+    void tick(boolean hasEntries) {
+        pool.deleteAgain();
+        if (hasEntries && jvm.nowMs() - countedMs >= COUNT_MS) {
+            countedMs = jvm.nowMs();
+            pool.fit(jvm.freeDescriptors());
+        }
     }
 
     /** Whether any disk is blocked. */

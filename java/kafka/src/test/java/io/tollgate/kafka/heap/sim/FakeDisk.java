@@ -8,7 +8,7 @@ import java.nio.file.Path;
 
 /** One of Kafka's {@code log.dirs} for {@link FakeLog}s: a real folder, which a test can break. */
 public final class FakeDisk implements AutoCloseable {
-    /** The disk of all logs that have no other. The store's files need no names. */
+    /** The disk of all logs that have no other. */
     static final Path SHARED = newFolder();
 
     static {
@@ -16,7 +16,6 @@ public final class FakeDisk implements AutoCloseable {
     }
 
     private final Path root = newFolder();
-    private final Path hidden = Path.of(root + ".hidden");
 
     private static Path newFolder() {
         return assertDoesNotThrow(() -> Files.createTempDirectory(fastFolder(), "disk"));
@@ -32,25 +31,25 @@ public final class FakeDisk implements AutoCloseable {
     public void add(FakeLog log) {
         String name = log.topic() + "-" + log.partition();
         log.directory = root.resolve(name);
-        assertDoesNotThrow(() -> Files.createDirectory(folder().resolve(name)));
+        assertDoesNotThrow(() -> Files.createDirectory(root.resolve(name)));
     }
 
     /**
-     * Lets each new file fail, or work again. Open files stay readable. For a full disk, set
-     * {@link FakeMachine#freeBytes}.
+     * Lets each new file of the store fail, or work again. The others stay readable. For a full
+     * disk, set {@link FakeMachine#freeBytes}.
      */
     public void setFailing(boolean isFailing) {
-        Path target = isFailing ? hidden : root;
-        assertDoesNotThrow(() -> Files.move(folder(), target));
-    }
-
-    private Path folder() {
-        return Files.exists(hidden) ? hidden : root;
+        Path scratch = root.resolve("tollgate.scratch");
+        if (isFailing) {
+            assertDoesNotThrow(() -> Files.createDirectories(scratch.resolve("obstacle")));
+        } else {
+            delete(scratch.toFile());
+        }
     }
 
     @Override
     public void close() {
-        delete(folder().toFile());
+        delete(root.toFile());
     }
 
     private static void delete(File file) {

@@ -5,6 +5,7 @@ import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.pack.RunPool;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -280,6 +281,11 @@ public final class FakeLog implements ProducerState, ProducerMap.Owner, Producer
     @Override
     public boolean willUnpack() {
         return beforeUnpacking.test(this);
+    }
+
+    @Override
+    public RunPool runPool() {
+        return tracked == null ? new RunPool() : tracked.runPool();
     }
 
     @Override

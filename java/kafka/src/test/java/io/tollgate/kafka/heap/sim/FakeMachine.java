@@ -50,6 +50,8 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     /** What each disk has left. With 0, the disks are full. */
     public volatile LongSupplier freeBytes = () -> Long.MAX_VALUE;
+
+    public volatile int freeDescriptors = Integer.MAX_VALUE;
     /** What other threads do while the background thread is between two slices. */
     public Runnable duringPause = () -> {};
 
@@ -88,6 +90,11 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     @Override
     public long freeBytes(Path directory) {
         return freeBytes.getAsLong();
+    }
+
+    @Override
+    public int freeDescriptors() {
+        return freeDescriptors;
     }
 
     @Override

@@ -37,7 +37,7 @@ public final class LogOnDisk {
         log.clear();
         log.loadAgain(budget);
         log.beforeUnpacking = same -> budget.events().willUnpack(log.in(budget));
-        budget.disks().willLoad(log.directory);
+        budget.events().willLoad(log.directory);
         SnapshotLoads.Search search = budget.loads().begin(log.in(budget), 0);
         if (Files.exists(snapshot)) {
             List<PackedEntry> forKafka = search.read(snapshot);

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap.sim;
 
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,9 +12,11 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
@@ -58,7 +61,7 @@ class RandomRecoveriesTest {
             recoveries.add(new Recovery("orders" + logs, 1 + random.nextInt(8)));
         }
         long capacity = MB + random.nextInt(MB / 2);
-        machine.freeBytes = () -> capacity - usedBytes() - storeBytes();
+        machine.freeBytes = () -> capacity - usedBytes();
 
         List<Recovery> running = new ArrayList<>(recoveries);
         for (long snapshots = 1; !running.isEmpty(); snapshots++) {
@@ -71,16 +74,12 @@ class RandomRecoveriesTest {
         }
     }
 
-    /** The store's files have no names, so a walk misses them. */
-    private long storeBytes() {
-        return recoveries.stream()
-                .mapToLong(recovery -> recovery.log.producers().store().fileBytes())
-                .sum();
-    }
-
     private long usedBytes() {
         try (Stream<Path> files = Files.walk(disk)) {
+            // A hard link takes no space.
+            Set<Object> seen = new HashSet<>();
             return files.filter(Files::isRegularFile)
+                    .filter(file -> seen.add(assertDoesNotThrow(() -> Files.getAttribute(file, "fileKey"))))
                     .mapToLong(file -> (file.toFile().length() + BLOCK_BYTES - 1) / BLOCK_BYTES * BLOCK_BYTES)
                     .sum();
         } catch (IOException e) {

@@ -17,12 +17,15 @@ import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.LogOnDisk;
 import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.log.Lines;
+import io.tollgate.kafka.pack.Entries;
 import io.tollgate.kafka.pack.EntryStore;
 import io.tollgate.kafka.pack.StoreException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -97,6 +100,11 @@ class StoreFilesTest {
         try (Stream<Path> all = Files.list(descriptors)) {
             return all.filter(link -> leadsInto(link, root)).count();
         }
+    }
+
+    /** Returns the number of the store's files on the disk. */
+    private long namedFiles() {
+        return folder.toFile().list((parent, name) -> name.startsWith("tollgate.store-")).length;
     }
 
     private static boolean leadsInto(Path link, Path root) {
@@ -288,18 +296,18 @@ class StoreFilesTest {
 
         expire(2);
         assertEquals(0, probe.usedBytes() + probe.usage().storeBytes());
-        assertEquals(0, openFiles());
+        assertEquals(0, openFiles() + namedFiles());
     }
 
     @Test
     void a_closed_log_has_no_open_file_and_a_late_read_fails_no_directory() throws IOException {
         disk.write(0, ENTRIES);
-        assertEquals(store().runs(), openFiles());
+        assertEquals(store().runs(), namedFiles());
         disk.close();
         // The hook does this after Kafka's last snapshot. A merge is still waiting.
         store().close();
         machine.runFileTasks();
-        assertEquals(0, openFiles() + probe.usage().storeBytes());
+        assertEquals(0, openFiles() + namedFiles() + probe.usage().storeBytes());
 
         assertThrows(UncheckedIOException.class, () -> log.has(0));
         assertNull(log.failure);
@@ -310,7 +318,7 @@ class StoreFilesTest {
     void a_truncation_closes_the_files() throws IOException {
         disk.write(0, ENTRIES);
         log.clear();
-        assertEquals(0, openFiles());
+        assertEquals(0, openFiles() + namedFiles());
     }
 
     /** Kafka loads a temporary state for each segment that it recovers. */
@@ -332,6 +340,62 @@ class StoreFilesTest {
         }
         disk.load(budget);
         assertEquals(ENTRIES, probe.packedEntries());
-        assertEquals(store().runs(), openFiles());
+        assertEquals(store().runs(), namedFiles());
+        assertEquals(0, openFiles());
+    }
+
+    @Test
+    void the_open_files_of_4000_partitions_follow_what_the_process_can_spare() throws IOException {
+        disk.write(0, ENTRIES);
+        probe.tick();
+        List<FakeLog> logs = new ArrayList<>();
+        for (int i = 0; i < 4_000; i++) {
+            FakeLog one = new FakeLog("many");
+            one.directory = folder.resolve("many-" + i);
+            one.in(budget);
+            one.producers().addPacked(Entries.nonTransactionalOnes(0, 2));
+            one.producers().moveToDisk(Long.MAX_VALUE, folder);
+            logs.add(one);
+        }
+        logs.forEach(one -> assertTrue(one.has(0)));
+        assertEquals(128, openFiles());
+
+        machine.freeDescriptors = 0;
+        machine.nowMs += 10_000;
+        probe.tick();
+        assertEquals(16, openFiles());
+        logs.forEach(one -> assertTrue(one.has(1)));
+        assertEquals(16, openFiles());
+    }
+
+    @Test
+    void a_start_deletes_the_files_of_a_crash_once_kafka_has_locked_the_disk() throws IOException {
+        Path left = Files.createFile(folder.resolve("tollgate.store-7"));
+        Path foreign = Files.createFile(folder.resolve("tollgate.store-notes"));
+        newBudget("mode", "enforce");
+        budget.events().willLoad(folder.resolve("__cluster_metadata-0"));
+        assertTrue(Files.exists(left));
+
+        disk.load(budget);
+        assertFalse(Files.exists(left));
+        Files.delete(foreign);
+        disk.write(0, ENTRIES);
+        budget.events().willLoad(folder.resolve("next-0"));
+        assertEquals(store().runs(), namedFiles());
+        assertTrue(log.has(0));
+    }
+
+    @Test
+    void a_failed_deletion_is_repeated() throws IOException {
+        disk.write(0, ENTRIES);
+        Path file = folder.resolve(folder.toFile().list((parent, name) -> name.startsWith("tollgate.store-"))[0]);
+        Files.delete(file);
+        Path obstacle = Files.createDirectories(file.resolve("obstacle"));
+        log.clear();
+        assertEquals(1, namedFiles());
+
+        Files.delete(obstacle);
+        probe.tick();
+        assertEquals(0, namedFiles());
     }
 }

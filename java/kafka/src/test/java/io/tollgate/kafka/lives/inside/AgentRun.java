@@ -9,6 +9,7 @@ import io.tollgate.kafka.jvm.Ticker;
 import io.tollgate.kafka.lives.Agent;
 import io.tollgate.kafka.lives.Log;
 import io.tollgate.kafka.lives.RawBatch;
+import io.tollgate.kafka.lives.StoreSizes;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Map;
@@ -54,6 +55,11 @@ public final class AgentRun implements Agent, Jvm {
         this.secrets = secrets;
         this.freeBytes = freeBytes;
         probe = new BudgetProbe(Runtimes.start(this));
+    }
+
+    @Override
+    public int freeDescriptors() {
+        return StoreSizes.freeDescriptors();
     }
 
     @Override
