@@ -170,8 +170,10 @@ final class Broker {
         boolean hasPacked = Files.exists(twins.guardedDisk.root.resolve("tollgate.packed"));
         Log.Opener kafka = agent != null ? twins.guardedKafka : twins.stockKafka;
         twins.guardedDisk.isLoading = true;
+        List<Partition> begun = new ArrayList<>();
         Crash crash = act(planned, () -> {
             for (Partition one : order) {
+                begun.add(one);
                 if (agent == null && Disk.isInSwap(one.guardedFolder)) {
                     // Kafka deletes the files of the swapped segments, and no agent saves its own.
                     twins.guardedDisk.harmed.addAllIn(one.guardedFolder, Excuse.SWAP_WITHOUT_AGENT);
@@ -180,6 +182,11 @@ final class Broker {
             }
         });
         for (Partition one : order) {
+            if (!begun.contains(one)) {
+                // Both twins die before this log. Kafka would finish the cleaner's swap in it
+                // with calls that no disk counts.
+                twins.stockDisk.takeImage();
+            }
             one.stock = twins.stockKafka.open(one.stockFolder, this::nowMs, wasClean, one.checkpoint, expirationMs);
         }
         if (hasFailed) {
