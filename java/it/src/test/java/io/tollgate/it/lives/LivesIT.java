@@ -29,6 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Ci
 class LivesIT {
+    private static final long FIRST_FIXED_SEED = 41;
     private static final Long SEED = Long.getLong("lives.seed");
     private static final long SECONDS = Long.getLong("lives.seconds", 600);
     private static final long SEEDS = Long.getLong("lives.seeds", 40);
@@ -138,7 +139,7 @@ class LivesIT {
         }
         command.addAll(List.of("-cp", BuildTree.agentTests() + File.pathSeparator + byteBuddy));
         command.addAll(List.of("io.tollgate.kafka.lives.LivesMain", inside, folder.toString()));
-        command.addAll(List.of("" + (SEED == null ? 1 : SEED), "" + SEEDS, "" + SECONDS));
+        command.addAll(List.of("" + (SEED == null ? FIRST_FIXED_SEED : SEED), "" + SEEDS, "" + SECONDS));
         return command;
     }
 }
