@@ -440,6 +440,9 @@ final class Broker {
         }
         disk.takeImage();
         twins.stockDisk.planCrash(disk.kafkaCalls(), false);
+        if (hasFailed) {
+            twins.stockDisk.changeNoMoreSegmentsThan(disk);
+        }
         return ifItFails;
     }
 

@@ -49,6 +49,7 @@ public final class Disk {
 
     private static final int NUMBER_AT = 14;
     private static final int BASE_AT = 18;
+    private static final int LENGTH_AT = 46;
     private static final int HEADER_BYTES = 62;
     /** These bytes hold the files of any life, beside what the agent leaves free for Kafka. */
     static final long AMPLE_BYTES = 3 << 20;
@@ -87,6 +88,8 @@ public final class Disk {
     private int callsToCrash = -1;
     private boolean countsAgent;
     private int kafkaCalls;
+    private int segmentCalls;
+    private int maxSegmentCalls;
     private Image image;
     /** The snapshots that were begun. */
     private final Set<Path> created = new HashSet<>();
@@ -115,6 +118,8 @@ public final class Disk {
         callsToCrash = calls;
         countsAgent = withThoseOfAgent;
         kafkaCalls = 0;
+        segmentCalls = 0;
+        maxSegmentCalls = Integer.MAX_VALUE;
         created.clear();
         image = null;
     }
@@ -122,6 +127,14 @@ public final class Disk {
     /** Kafka's own calls before the crash. */
     int kafkaCalls() {
         return kafkaCalls;
+    }
+
+    /**
+     * Lets the planned crash come before any call on a segment that the other twin has not made.
+     * That one makes more calls on a snapshot if the agent leaves it empty.
+     */
+    void changeNoMoreSegmentsThan(Disk other) {
+        maxSegmentCalls = other.segmentCalls;
     }
 
     /** If the crash has not come yet, it comes now. */
@@ -338,10 +351,11 @@ public final class Disk {
         boolean isOfKafka = call != Call.READ && (isSegment(file) || isSnapshot(file) && call != Call.WRITE)
                 || call == Call.RENAME && file.toString().endsWith(".log.cleaned");
         if (callsToCrash >= 0 && (isOfKafka || isOfAgent && countsAgent && call != Call.READ)) {
-            if (callsToCrash-- == 0) {
+            if (callsToCrash-- == 0 || isSegment(file) && segmentCalls == maxSegmentCalls) {
                 takeImage();
             } else if (isOfKafka) {
                 kafkaCalls++;
+                segmentCalls += isSegment(file) ? 1 : 0;
             }
         }
         if (isOfAgent && fault != null && fault.fails(call)) {
@@ -408,12 +422,20 @@ public final class Disk {
             }
         }
         // A damaged file stays as it is, and so does its base.
-        boolean hasDamage = Partition.files(folder, Disk::isPacked).stream()
-                .anyMatch(file -> harmed.has(file, Excuse.DAMAGED_FILE));
+        boolean hasDamage = false;
+        for (Path file : Partition.files(folder, Disk::isPacked)) {
+            hasDamage |= harmed.has(file, Excuse.DAMAGED_FILE) || wasTorn(file) && isCut(file);
+        }
         boolean couldNotShrink = fault != null || isNearlyFull || hasDamage;
         if (full.size() > 1 && !excuses.useIf(couldNotShrink, Excuse.FURTHER_COPY)) {
             throw new AssertionError("a load begins a further full file beside " + full);
         }
+    }
+
+    /** Whether a packed file is shorter than its header says. */
+    private static boolean isCut(Path file) throws IOException {
+        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+        return bytes.limit() < HEADER_BYTES || bytes.limit() < HEADER_BYTES + bytes.getLong(LENGTH_AT);
     }
 
     void willWrite(Path file, long bytesBefore, long endPosition) throws IOException {
