@@ -26,7 +26,7 @@ final class FloodChecks {
     /** The most packed entries that stay in the heap while they can move. */
     private static final double PACKED = 0.5;
     /** The plan follows each kind of state in steps of a 64th. */
-    private static final double STALE = 4.0 / 64;
+    static final double STALE = 4.0 / 64;
     /** One in this number of producers is looked up at the end. */
     private static final int LOOKUP_INTERVAL = 61;
 
@@ -84,7 +84,12 @@ final class FloodChecks {
     private void checkThatTheCopyIsBounded() {
         double state = flooded.state();
         double max = Math.max(Bound.BUDGETS, flooded.pinned() + 4 * SLACK);
-        assertTrue(state <= max, "a copy has brought the state to " + state + " budgets");
+        if (state > max) {
+            excuses.use(
+                    FloodExcuse.PACKED_WITHIN_STOCK_LIMIT,
+                    excuses.isPackedWithinStockLimit(state),
+                    "a copy has brought the state to " + state + " budgets");
+        }
     }
 
     /** Records the transaction state of this step, and whether a refusal would have a cause. */

@@ -11,6 +11,8 @@ enum FloodExcuse {
     /** Only transaction state is refused to make room for a failover. */
     FAILOVER_BESIDE_OTHER_PINNED_STATE(0.5),
     VERY_UNEVEN_RACKS(0.5),
+    /** Entries that nobody could refuse stay in the heap, because a stock broker could hold them. */
+    PACKED_WITHIN_STOCK_LIMIT(1),
 
     // There was too much state, or the log directory failed:
     /** The disk took no entries, and they came from a load, another leader or another mode. */

@@ -47,12 +47,21 @@ final class FloodExcuses {
             needed.add(FloodExcuse.INHERITED_STATE_BEYOND_CEILING);
         } else if (unexplained <= failoverBytes / flooded.budgetBytes) {
             needed.add(FloodExcuse.FAILOVER_BESIDE_OTHER_PINNED_STATE);
+        } else if (isPackedWithinStockLimit(state)) {
+            needed.add(FloodExcuse.PACKED_WITHIN_STOCK_LIMIT);
         } else {
             // A small share does not lower the size at which the directory fails.
             boolean fits = state * flooded.budgetBytes <= Bound.BUDGETS * flooded.scenario.heapBytes() / 4;
             assertTrue(fits, failure);
             useForBlockedStore(failure);
         }
+    }
+
+    /** Whether this state, in budgets, exceeds the bound only by entries that must not move. */
+    boolean isPackedWithinStockLimit(double state) {
+        return hasUnrefusedEntries
+                && flooded.beyondStockLimit(broker.transactionBytes()) <= FloodChecks.STALE
+                && state - flooded.packed() <= Bound.BUDGETS;
     }
 
     void useForBlockedStore(String failure) {
