@@ -23,10 +23,11 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class RunPool {
     /**
-     * The beginning of each file's name. The files are in Kafka's {@code log.dirs}, where Kafka
-     * ignores plain files, and which it never renames or deletes.
+     * The end of each file's name, after its number. The files are directly in Kafka's {@code
+     * log.dirs}, where Kafka ignores plain files. The partitions' folders are there too, and
+     * clients choose their names. So the ending is one that no such folder can have.
      */
-    private static final String PREFIX = "tollgate.store-";
+    private static final String SUFFIX = ".tollgate-store";
 
     /** The maximum number of files that stay open between reads. */
     private static final int MAX_IDLE = 128;
@@ -49,16 +50,16 @@ public final class RunPool {
 
     /** Returns the path for a new file in one of Kafka's {@code log.dirs}. */
     static Path newPath(Path disk) {
-        return disk.resolve(PREFIX + NUMBERS.incrementAndGet());
+        return disk.resolve(NUMBERS.incrementAndGet() + SUFFIX);
     }
 
     /** Deletes the files that a crash has left. Call it before any log uses this disk. */
     public void deleteLeftovers(Path disk) throws IOException {
-        try (DirectoryStream<Path> files = Files.newDirectoryStream(disk, PREFIX + "*")) {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(disk, "*" + SUFFIX)) {
             for (Path file : files) {
-                // A file that stays must not be taken for a new one.
-                String number = file.getFileName().toString().substring(PREFIX.length());
+                String number = file.getFileName().toString().replace(SUFFIX, "");
                 if (number.matches("\\d{1,18}")) {
+                    // If the deletion fails, it is repeated later. It must not hit a new file then.
                     NUMBERS.accumulateAndGet(Long.parseLong(number), Math::max);
                     delete(file);
                 }

@@ -309,7 +309,7 @@ public final class Disk {
     }
 
     static boolean isOfStore(Path file) {
-        return file.getFileName().toString().startsWith("tollgate.store-");
+        return file.getFileName().toString().endsWith(".tollgate-store");
     }
 
     /** Whether the store still reads a packed file that the agent has deleted or replaced. */

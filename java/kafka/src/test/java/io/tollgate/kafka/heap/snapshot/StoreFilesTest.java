@@ -20,6 +20,7 @@ import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.pack.Entries;
 import io.tollgate.kafka.pack.EntryStore;
 import io.tollgate.kafka.pack.StoreException;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -104,7 +105,7 @@ class StoreFilesTest {
 
     /** Returns the number of the store's files on the disk. */
     private long namedFiles() {
-        return folder.toFile().list((parent, name) -> name.startsWith("tollgate.store-")).length;
+        return folder.toFile().list((parent, name) -> name.endsWith(".tollgate-store")).length;
     }
 
     private static boolean leadsInto(Path link, Path root) {
@@ -370,8 +371,8 @@ class StoreFilesTest {
 
     @Test
     void a_start_deletes_the_files_of_a_crash_once_kafka_has_locked_the_disk() throws IOException {
-        Path left = Files.createFile(folder.resolve("tollgate.store-7"));
-        Path foreign = Files.createFile(folder.resolve("tollgate.store-notes"));
+        Path left = Files.createFile(folder.resolve("7.tollgate-store"));
+        Path foreign = Files.createFile(folder.resolve("notes.tollgate-store"));
         newBudget("mode", "enforce");
         budget.events().willLoad(folder.resolve("__cluster_metadata-0"));
         assertTrue(Files.exists(left));
@@ -385,10 +386,21 @@ class StoreFilesTest {
         assertTrue(log.has(0));
     }
 
+    /** Kafka fails the log directory if a file has the name of a new partition's folder. */
+    @Test
+    void no_file_of_the_store_has_a_name_that_a_partition_could_get() throws IOException {
+        disk.write(0, ENTRIES);
+        File[] files = folder.toFile().listFiles(File::isFile);
+        assertTrue(store().runs() > 0 && files.length >= store().runs());
+        for (File file : files) {
+            assertFalse(file.getName().matches(".+-(\\d+|delete|future|stray)"), file.getName());
+        }
+    }
+
     @Test
     void a_failed_deletion_is_repeated() throws IOException {
         disk.write(0, ENTRIES);
-        Path file = folder.resolve(folder.toFile().list((parent, name) -> name.startsWith("tollgate.store-"))[0]);
+        Path file = folder.resolve(folder.toFile().list((parent, name) -> name.endsWith(".tollgate-store"))[0]);
         Files.delete(file);
         Path obstacle = Files.createDirectories(file.resolve("obstacle"));
         log.clear();
