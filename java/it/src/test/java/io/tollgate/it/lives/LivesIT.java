@@ -29,7 +29,9 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Ci
 class LivesIT {
+    /** The fixed lives begin with this seed, because they then have all of {@link #COVERED}. */
     private static final long FIRST_FIXED_SEED = 41;
+
     private static final Long SEED = Long.getLong("lives.seed");
     private static final long SECONDS = Long.getLong("lives.seconds", 600);
     private static final long SEEDS = Long.getLong("lives.seeds", 40);

@@ -189,7 +189,7 @@ public final class EntryStore {
      *
      * @param disk the one of Kafka's {@code log.dirs} that has the file
      * @param isLive whether an entry of the file belongs in the store
-     * @return false if that disk takes no hard link. The caller must then copy the entries
+     * @return false if no hard link can be created. The caller must then copy the entries
      */
     synchronized boolean adopt(PackedFile file, Path disk, Predicate<PackedEntry> isLive) throws IOException {
         Run run = files.adopt(file, disk, isLive);

@@ -73,7 +73,8 @@ final class RunFiles {
 
     /**
      * Returns a run that reads a full, sorted packed file in place, through a hard link. So the
-     * run outlives the file's name, and its directory's. Returns null if this disk takes no link.
+     * run stays readable if that file or its directory is renamed or deleted. Returns null if the
+     * link cannot be created.
      *
      * @param isLive whether an entry of the file belongs in the run
      * @throws DamagedException if the file does not have its format

@@ -19,7 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <p>A reader <i>takes</i> its open file out of the pool, and gives it back after the read. So the
  * store has at most the pool's limit open, and one more file for each thread that reads or writes.
- * Thread-safe. The monitor is the last one that a thread takes.
+ * Thread-safe. A thread takes no other lock while it holds the monitor.
  */
 public final class RunPool {
     /**
@@ -74,7 +74,7 @@ public final class RunPool {
             try {
                 file = new RandomAccessFile(path.toFile(), "r");
             } catch (IOException e) {
-                // The process may have no descriptor left.
+                // The process may have no descriptor left, so free one and try again.
                 if (!closeOldest()) {
                     throw e;
                 }
@@ -106,6 +106,7 @@ public final class RunPool {
         }
     }
 
+    /** Repeats each deletion that has failed. */
     public void deleteAgain() {
         undeleted.forEach(this::delete);
     }
@@ -128,7 +129,7 @@ public final class RunPool {
         }
     }
 
-    /** Returns false if no file is open. The file keeps its name, so the call is quick. */
+    /** Closes the idle file that was read longest ago. Returns false if there is none. */
     private synchronized boolean closeOldest() {
         Iterator<RandomAccessFile> oldestFirst = idle.values().iterator();
         if (!oldestFirst.hasNext()) {

@@ -36,7 +36,7 @@ public final class StoreFiles {
 
     private static final long BLOCKED_MS = 60_000;
 
-    /** The pause between two counts of the process's open files, in milliseconds. They are slow. */
+    /** The pause between two counts of the open files, in milliseconds. A count lists them all. */
     private static final long COUNT_MS = 10_000;
 
     /** Kafka loads this log before it locks its {@code log.dirs}. */
@@ -80,7 +80,8 @@ public final class StoreFiles {
 
     /**
      * Deletes the store's files that a crash has left on this log's disk, if it is the first log
-     * there. It waits for Kafka's lock, because the files may belong to a broker that still runs.
+     * there. The metadata log does not count, because Kafka has not locked the disk yet. A second
+     * broker that was started by mistake would otherwise delete the files of the one that runs.
      */
     public void willLoad(Path directory) {
         Path disk = directory.toAbsolutePath().getParent();
@@ -90,18 +91,25 @@ public final class StoreFiles {
                     pool.deleteLeftovers(disk);
                 }
             } catch (IOException | DirectoryIteratorException e) {
-                AgentLog.warn("Tollgate cannot look for its old files in " + disk + " (" + e + "). Check that disk");
+                AgentLog.warn("Tollgate cannot list " + disk + " (" + e + "). If a crash has left files of its store"
+                        + " there, they take space until the next start. Check that disk");
             }
         }
     }
 
-    /** Handles a log that has been loaded. Thousands may follow, and each needs descriptors. */
+    /**
+     * Handles a log that has been loaded. It closes the store's files, because Kafka may be about
+     * to load thousands of further logs, and needs file descriptors for each.
+     */
     public void opened(TrackedLog log) {
         pool.closeIdle();
         tidyLater(log);
     }
 
-    /** Keeps the store's open files to what the process can spare. Only the tick may call it. */
+    /**
+     * Repeats failed deletions, and adapts the number of open files to what the process can spare.
+     * Only the background thread may call it.
+     */
     void tick(boolean hasEntries) {
         pool.deleteAgain();
         if (hasEntries && jvm.nowMs() - countedMs >= COUNT_MS) {

@@ -11,7 +11,7 @@ enum FloodExcuse {
     /** Only transaction state is refused to make room for a failover. */
     FAILOVER_BESIDE_OTHER_PINNED_STATE(0.5),
     VERY_UNEVEN_RACKS(0.5),
-    /** Entries that nobody could refuse stay in the heap, because a stock broker could hold them. */
+    /** Nobody could refuse the entries, and within the stock limit they do not move to disk. */
     PACKED_WITHIN_STOCK_LIMIT(1),
 
     // There was too much state, or the log directory failed:
