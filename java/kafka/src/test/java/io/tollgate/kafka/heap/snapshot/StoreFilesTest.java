@@ -379,11 +379,40 @@ class StoreFilesTest {
 
         disk.load(budget);
         assertFalse(Files.exists(left));
-        Files.delete(foreign);
+        assertTrue(Files.deleteIfExists(foreign), "a file without a number is not the store's");
         disk.write(0, ENTRIES);
         budget.events().willLoad(folder.resolve("next-0"));
         assertEquals(store().runs(), namedFiles());
         assertTrue(log.has(0));
+    }
+
+    @Test
+    void no_new_file_gets_the_name_of_an_old_one_that_could_not_be_deleted() throws IOException {
+        long number = 1L << 40;
+        Files.createDirectories(folder.resolve(number + ".tollgate-store/obstacle"));
+        start("mode", "enforce");
+        disk.write(0, ENTRIES);
+        for (String name : folder.toFile().list((parent, one) -> one.endsWith(".tollgate-store"))) {
+            assertTrue(Long.parseLong(name.replace(".tollgate-store", "")) >= number, name);
+        }
+        assertEquals(store().runs() + 1, namedFiles());
+    }
+
+    @Test
+    void a_file_that_cannot_be_opened_fails_the_directory_after_the_others_were_closed() throws IOException {
+        disk.write(0, ENTRIES);
+        probe.tick();
+        FakeLog other = new FakeLog("other");
+        other.directory = Files.createDirectory(folder.resolve("disk")).resolve("other");
+        other.open(budget);
+        other.producers().addPacked(Entries.nonTransactionalOnes(0, 2));
+        other.producers().moveToDisk(Long.MAX_VALUE, other.directory.getParent());
+        Files.delete(other.directory.getParent().toFile().listFiles()[0].toPath());
+        assertTrue(log.has(0) && openFiles() > 0);
+
+        assertThrows(UncheckedIOException.class, () -> other.has(0));
+        assertTrue(other.failure != null);
+        assertEquals(0, openFiles());
     }
 
     /** Kafka fails the log directory if a file has the name of a new partition's folder. */
