@@ -2,12 +2,14 @@ package io.tollgate.kafka.jvm;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.tollgate.kafka.config.Clock;
+import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.lang.management.MemoryPoolMXBean;
 import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 import java.lang.ref.Reference;
 import java.lang.ref.SoftReference;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.concurrent.Executor;
@@ -68,6 +70,11 @@ public interface Jvm {
         return free > 0 || directory.toFile().getTotalSpace() > 0 ? free : Long.MAX_VALUE;
     }
 
+    /** Returns a number that is the same for all directories on one file system. */
+    default long diskOf(Path directory) {
+        return 0;
+    }
+
     /** How many more files and sockets the process may open. */
     default int freeDescriptors() {
         return Integer.MAX_VALUE;
@@ -121,6 +128,15 @@ public interface Jvm {
                     }
                 }
                 return new Reading(live, used, max > 0 ? max : heapBytes());
+            }
+
+            @Override
+            public long diskOf(Path directory) {
+                try {
+                    return (Long) Files.getAttribute(directory, "unix:dev");
+                } catch (IOException | UnsupportedOperationException unknown) {
+                    return 0;
+                }
             }
 
             @Override

@@ -74,6 +74,7 @@ public final class PackedFolder {
     private volatile int segmentsToRecover;
 
     private volatile long bytes;
+    private volatile long snapshotBytes;
 
     /**
      * A counter of the times that a file name was reused for a new file. Each reuse outdates all
@@ -355,10 +356,20 @@ public final class PackedFolder {
         return bytes;
     }
 
-    /** Reads the size of the packed files. */
+    /** Returns those bytes, plus those of Kafka's snapshots if there is any packed file. */
+    public long bytesWithSnapshots() {
+        return bytes + snapshotBytes;
+    }
+
+    /** Reads the size of the packed files and of the snapshots. */
     public void measure() {
-        File[] files = directory.get().toFile().listFiles((parent, name) -> name.endsWith(".tollgate"));
-        bytes = files == null ? 0 : Arrays.stream(files).mapToLong(File::length).sum();
+        bytes = bytesOf(".tollgate");
+        snapshotBytes = bytes == 0 ? 0 : bytesOf(".snapshot");
+    }
+
+    private long bytesOf(String suffix) {
+        File[] files = directory.get().toFile().listFiles((parent, name) -> name.endsWith(suffix));
+        return files == null ? 0 : Arrays.stream(files).mapToLong(File::length).sum();
     }
 
     /** Lists the directory. */

@@ -1,6 +1,8 @@
 package io.tollgate.kafka.heap.snapshot;
 
+import io.tollgate.kafka.heap.policy.DiskUse;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
@@ -9,7 +11,13 @@ import io.tollgate.kafka.pack.SplitSnapshot;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Collectors;
 
 /**
  * Decides whether a disk has enough free space for one of the agent's files. Kafka's files come
@@ -17,9 +25,10 @@ import java.util.concurrent.atomic.AtomicLong;
  * all later ones.
  *
  * <p>So the agent leaves <i>disk headroom</i> for Kafka: one more snapshot of each log, and one for
- * each segment that a running recovery has yet to read. A <i>claim</i> reserves the space of a file
- * while it is written. Log directories may share a disk, so the logs and the claims of all
- * directories count against each directory.
+ * each segment that a running recovery has yet to read. Most files must leave a further {@link
+ * Reserve}. A <i>claim</i> reserves the space of a file while it is written.
+ *
+ * <p>Each disk stands alone. Log directories that share a file system count as one disk.
  */
 public final class DiskSpace {
     /** The disk space that even the smallest file takes, in bytes. */
@@ -32,12 +41,38 @@ public final class DiskSpace {
      */
     private static final int LOAN_DIVISOR = 64;
 
+    /** The free space that a file leaves beside Kafka's headroom. */
+    enum Reserve {
+        NONE(0),
+        /** The packed file that the next roll of each log on the disk will write. */
+        ROLLS(1),
+        /** Those files, and a merge of each log's store. */
+        ROLLS_AND_MERGES(2);
+
+        /** How many copies of all entries on the disk that takes. */
+        private final int copies;
+
+        Reserve(int copies) {
+            this.copies = copies;
+        }
+    }
+
+    /** One file system. */
+    private static final class Disk {
+        /** The total bytes of its open claims. */
+        private final AtomicLong claimed = new AtomicLong();
+    }
+
     private final Jvm jvm;
     private final TrackedLogs logs;
     private final Usage usage;
     private final SnapshotShares shares;
-    /** The total bytes of all open claims. */
-    private final AtomicLong claimed = new AtomicLong();
+
+    /** The disks, by {@link Jvm#diskOf}. */
+    private final Map<Long, Disk> disks = new ConcurrentHashMap<>();
+
+    /** The disk of each of Kafka's {@code log.dirs}. */
+    private final Map<String, Disk> ofLogDirs = new ConcurrentHashMap<>();
 
     public DiskSpace(Jvm jvm, TrackedLogs logs, Usage usage, SnapshotShares shares) {
         this.jvm = jvm;
@@ -46,46 +81,80 @@ public final class DiskSpace {
         this.shares = shares;
     }
 
+    private Disk diskOf(Path directory) {
+        return disks.computeIfAbsent(jvm.diskOf(directory), number -> new Disk());
+    }
+
+    private Disk diskOf(TrackedLog log) {
+        return ofLogDirs.computeIfAbsent(log.state().disk(), logDir -> diskOf(Path.of(logDir)));
+    }
+
+    private List<TrackedLog> on(Disk disk, Collection<TrackedLog> some) {
+        return some.stream().filter(log -> diskOf(log) == disk).toList();
+    }
+
+    /** Returns the use of each disk that has an open log, in the order of their directories. */
+    public List<DiskUse> use() {
+        return logs.open().stream().collect(Collectors.groupingBy(this::diskOf)).entrySet().stream()
+                .map(disk -> useOf(disk.getKey(), disk.getValue()))
+                .sorted(Comparator.comparing(DiskUse::directory))
+                .toList();
+    }
+
+    private DiskUse useOf(Disk disk, List<TrackedLog> open) {
+        String directory = open.stream()
+                .map(log -> log.state().disk())
+                .min(Comparator.naturalOrder())
+                .orElseThrow();
+        long usedBytes = open.stream()
+                .mapToLong(log -> log.size().storeBytes() + log.folder().bytesWithSnapshots())
+                .sum();
+        return new DiskUse(
+                directory, usedBytes, bytesOf(Reserve.ROLLS_AND_MERGES, disk), jvm.freeBytes(Path.of(directory)));
+    }
+
     /**
      * Claims disk space for a file. Close the claim when the file is written or deleted.
      *
      * @throws IOException if the file would cut into Kafka's disk headroom
      */
     public Closeable claim(Path directory, long bytes) throws IOException {
-        return claim(directory, bytes, headroom());
+        return claim(directory, bytes, Reserve.NONE);
+    }
+
+    /** Claims disk space for a file that must also leave a reserve. */
+    Closeable claim(Path directory, long bytes, Reserve reserve) throws IOException {
+        return claim(directory, bytes, bytesOf(reserve, diskOf(directory)));
     }
 
     /**
-     * Claims disk space for the files of a loading log's snapshot. They take the place of Kafka's
-     * own snapshot, so they leave only what the running recoveries need, and the minimum headroom.
+     * Claims disk space for the files of a log's snapshot. They take the place of Kafka's own
+     * snapshot, so they leave only the minimum headroom. In a load they also leave what the running
+     * recoveries need. Otherwise they may take whatever a stock broker's snapshot would.
      */
-    Closeable claimInLoad(Path directory, long bytes) throws IOException {
-        return claim(directory, bytes, MIN_HEADROOM_BYTES + bytesOfRecoveries());
+    Closeable claimForSnapshot(TrackedLog log, long bytes) throws IOException {
+        long stockBytes = SplitSnapshot.bytesFor(log.state().producers().size());
+        long keptBytes = log.isLoading()
+                ? MIN_HEADROOM_BYTES + bytesOfRecoveries(diskOf(log))
+                : Math.max(0, Math.min(MIN_HEADROOM_BYTES, stockBytes - bytes));
+        return claim(log.state().directory(), bytes, keptBytes);
     }
 
-    /**
-     * Claims disk space for a file of a log's store.
-     *
-     * @param keepsReserve whether the file must also leave space for a second copy of the store,
-     *     which the next snapshots and merges need
-     */
-    Closeable claimForStore(TrackedLog log, long bytes, boolean keepsReserve) throws IOException {
-        Path directory = log.state().directory();
-        if (log.isLoading()) {
-            return claimInLoad(directory, bytes);
-        }
-        return claim(directory, bytes, headroom() + (keepsReserve ? usage.storeBytes() : 0));
+    /** Claims disk space for a file of a log's store. A loading log leaves no reserve. */
+    Closeable claimForStore(TrackedLog log, long bytes, Reserve reserve) throws IOException {
+        return log.isLoading() ? claimForSnapshot(log, bytes) : claim(log.state().directory(), bytes, reserve);
     }
 
-    private Closeable claim(Path directory, long bytes, long headroom) throws IOException {
+    private Closeable claim(Path directory, long bytes, long keptBytes) throws IOException {
         // Claim before reading the free space, so that each earlier file counts either as a claim
         // or as used space.
+        AtomicLong claimed = diskOf(directory).claimed;
         long ofOthers = claimed.getAndAdd(bytes);
         long free = jvm.freeBytes(directory) - ofOthers;
-        if (free - bytes < headroom) {
+        if (free - bytes < keptBytes) {
             claimed.addAndGet(-bytes);
             throw new IOException("it needs " + bytes + " bytes, but only " + Math.max(0, free) + " are free, and "
-                    + headroom + " must stay free for Kafka");
+                    + keptBytes + " must stay free for Kafka");
         }
         return () -> claimed.addAndGet(-bytes);
     }
@@ -101,12 +170,17 @@ public final class DiskSpace {
         return isSmall ? () -> {} : claim(directory, bytes);
     }
 
+    /** Whether the disk has this reserve free, and so many bytes more. */
+    boolean hasRoom(Path directory, long bytes, Reserve reserve) {
+        return jvm.freeBytes(directory) - bytes >= bytesOf(reserve, diskOf(directory));
+    }
+
     /**
      * Whether the disk is so full that logs should write their files one at a time. That is so if
-     * the free space beyond Kafka's headroom is less than the heap and the store together.
+     * it lacks room for their next rolls, and for a heap of entries that have yet to load.
      */
     boolean isShort(Path directory) {
-        return jvm.freeBytes(directory) - headroom() < jvm.heapBytes() + usage.storeBytes();
+        return !hasRoom(directory, jvm.heapBytes(), Reserve.ROLLS);
     }
 
     /**
@@ -128,7 +202,7 @@ public final class DiskSpace {
 
     /** Returns the free bytes on a log's disk that the recoveries of other logs do not need. */
     private long freeForRecovery(TrackedLog log) {
-        long ofOthers = logs.loading().stream()
+        long ofOthers = on(diskOf(log), logs.loading()).stream()
                 .filter(other -> other != log)
                 .mapToLong(this::bytesToRecover)
                 .sum();
@@ -140,16 +214,24 @@ public final class DiskSpace {
         return SplitSnapshot.entriesIn(Math.max(1, blocks) * BLOCK_BYTES);
     }
 
-    private long headroom() {
+    /** Returns Kafka's headroom on a disk, plus a reserve. */
+    private long bytesOf(Reserve reserve, Disk disk) {
+        long heapBytes = 0;
+        long packedBytes = 0;
+        for (TrackedLog log : on(disk, logs.all())) {
+            Size size = log.size();
+            heapBytes += size.all();
+            packedBytes += size.storeBytes() + size.movableBytes() + size.unpackedEntries() * usage.bytesPerEntry();
+        }
         // Snapshots normally stay below the refusal threshold. In mode observe, they may have all
         // producer state.
-        long entries = Math.max(shares.limits().refusalThreshold(), usage.all()) / Limits.ENTRY_BYTES;
-        long forEachLog = Math.max(MIN_HEADROOM_BYTES, SplitSnapshot.bytesFor(entries));
-        return forEachLog + bytesOfRecoveries();
+        long entries = Math.max(shares.limits().refusalThreshold(), heapBytes) / Limits.ENTRY_BYTES;
+        long ofSnapshots = Math.max(MIN_HEADROOM_BYTES, SplitSnapshot.bytesFor(entries));
+        return ofSnapshots + bytesOfRecoveries(disk) + reserve.copies * packedBytes;
     }
 
-    private long bytesOfRecoveries() {
-        return logs.loading().stream().mapToLong(this::bytesToRecover).sum();
+    private long bytesOfRecoveries(Disk disk) {
+        return on(disk, logs.loading()).stream().mapToLong(this::bytesToRecover).sum();
     }
 
     private long bytesToRecover(TrackedLog log) {

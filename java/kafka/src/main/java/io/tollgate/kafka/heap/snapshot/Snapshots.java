@@ -202,7 +202,7 @@ public final class Snapshots {
      * need no claim: they take the place of Kafka's own snapshot, which would be larger.
      */
     private Closeable claim(TrackedLog log, long bytes) throws IOException {
-        return log.isLoading() ? space.claimInLoad(log.state().directory(), bytes) : () -> {};
+        return log.isLoading() ? space.claimForSnapshot(log, bytes) : () -> {};
     }
 
     /** Returns how many entries the snapshot of a loaded log may have. */

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap.snapshot;
 
+import io.tollgate.kafka.heap.snapshot.DiskSpace.Reserve;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
@@ -138,13 +139,13 @@ public final class StoreFiles {
      * Moves packed entries from the heap into a log's store, and returns about how many.
      *
      * @param isUrgent whether the log directory would otherwise fail. The entries may then take the
-     *     space that is kept for a second copy of the store
+     *     space that is kept for the next rolls and merges
      * @throws IOException if the disk is blocked. The entries then stay in the heap
      */
     long add(TrackedLog log, long maxHeapBytes, boolean isUrgent) throws IOException {
         long before = log.size().storedEntries();
         long bytes = Math.min(maxHeapBytes, log.size().movableBytes());
-        write(log, bytes, !isUrgent, disk -> log.moveToDisk(maxHeapBytes, disk));
+        write(log, bytes, isUrgent ? Reserve.NONE : Reserve.ROLLS_AND_MERGES, disk -> log.moveToDisk(maxHeapBytes, disk));
         long moved = Math.max(0, log.size().storedEntries() - before);
         if (log.isLoading() || storeOf(log).runs() >= MAX_RUNS) {
             merge(log);
@@ -154,10 +155,10 @@ public final class StoreFiles {
         return moved;
     }
 
-    private void write(TrackedLog log, long bytes, boolean keepsReserve, Write write) throws IOException {
+    private void write(TrackedLog log, long bytes, Reserve reserve, Write write) throws IOException {
         String disk = log.state().disk();
         try {
-            Closeable claim = space.claimForStore(log, bytes, keepsReserve);
+            Closeable claim = space.claimForStore(log, bytes, reserve);
             try (claim) {
                 writtenBytes.addAndGet(write.to(Path.of(disk)));
             }
@@ -171,7 +172,7 @@ public final class StoreFiles {
             throw e;
         }
         // Other writes need less free space, so their success does not unblock the disk.
-        if (keepsReserve) {
+        if (reserve == Reserve.ROLLS_AND_MERGES) {
             failedMs.remove(disk);
         }
     }
@@ -207,7 +208,7 @@ public final class StoreFiles {
     private void merge(TrackedLog log) {
         try (RunMerge merge = storeOf(log).beginMerge()) {
             if (merge != null) {
-                write(log, merge.bytes(), false, merge::write);
+                write(log, merge.bytes(), Reserve.ROLLS, merge::write);
                 log.withLock(merge::commit);
                 log.count();
             }
