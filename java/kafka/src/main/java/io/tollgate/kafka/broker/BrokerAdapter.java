@@ -3,6 +3,7 @@ package io.tollgate.kafka.broker;
 import io.tollgate.kafka.config.Settings;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -83,6 +84,12 @@ public interface BrokerAdapter {
      * so the caller must hold no lock of its own.
      */
     boolean isInTransaction(Batch batch);
+
+    /**
+     * Returns the one of Kafka's {@code log.dirs} that has the batch's partition, as {@link
+     * ProducerState#disk} spells it. The result is empty if this broker does not lead the partition.
+     */
+    Optional<String> logDirectory(Batch batch);
 
     /**
      * Whether the request can be left unanswered now and be handled later, see {@link #resubmit}.

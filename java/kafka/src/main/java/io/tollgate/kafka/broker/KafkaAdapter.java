@@ -232,6 +232,11 @@ final class KafkaAdapter implements BrokerAdapter {
         return log != null && logs.hasOpenTransaction(log, batch.producerId());
     }
 
+    @Override
+    public Optional<String> logDirectory(Batch batch) {
+        return Optional.ofNullable(leaderLog(topic(batch), batch.partition())).map(LogDirectories::of);
+    }
+
     /** @return null if this broker does not lead such a partition */
     private Object leaderLog(String topic, int number) {
         if (topic == null) {

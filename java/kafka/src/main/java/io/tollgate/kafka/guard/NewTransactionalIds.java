@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.TransactionAdapter;
 import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Requester;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -75,7 +76,7 @@ final class NewTransactionalIds {
         long producerId = transactions.producerIdOf(paid.transactionalId);
         if (producerId != BrokerAdapter.NONE) {
             quota.remember(paid.user, producerId, nowMs);
-            heap.admit(new Requester(paid.user, paid.client, quota.source(paid.client), true), producerId, 0, nowMs);
+            heap.admit(new Requester(paid.user, paid.client, quota.source(paid.client), true), producerId, NewEntries.NONE, nowMs);
         }
     }
 

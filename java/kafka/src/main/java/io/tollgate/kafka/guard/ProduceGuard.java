@@ -11,6 +11,7 @@ import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.guard.Produce.Write;
 import io.tollgate.kafka.guard.Verdict.Refuse;
 import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Context;
@@ -18,6 +19,7 @@ import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
@@ -41,7 +43,8 @@ import java.util.function.LongSupplier;
  *       again after a restart or a leader move.
  *   <li>This broker leads none of its partitions: pass. Kafka refuses it, and the leader charges
  *       it.
- *   <li>The heap is in danger, and this client adds too much ({@link HeapGuard}): refuse.
+ *   <li>The heap is in danger, or the disk of one of its partitions is full, and this client adds
+ *       too much ({@link HeapGuard}): refuse.
  *   <li>A token comes soon, and it is no transaction: let the request wait for it ({@link
  *       DelayedRequests}).
  *   <li>Charge the quota. Over the quota: refuse until its turn ({@link Turns}), but a transaction
@@ -64,7 +67,7 @@ final class ProduceGuard implements AutoCloseable {
     private static final int MAX_UNTOLD_MS = 25_000;
 
     /** @param entries those that its batches would add on this broker */
-    private record NewProducer(long id, int entries) {}
+    private record NewProducer(long id, NewEntries entries) {}
 
     private final LongSupplier clock;
     private final BrokerAdapter broker;
@@ -214,12 +217,25 @@ final class ProduceGuard implements AutoCloseable {
             }
             if (count(writes, Presence.PRESENT) > 0 || entries > 0 && wasHere(produce, writes, id)) {
                 quota.remember(produce.user(), id, nowMs);
-                heap.admit(requester, id, 0, nowMs);
+                heap.admit(requester, id, NewEntries.NONE, nowMs);
             } else if (entries > 0) {
-                producers.add(new NewProducer(id, entries));
+                producers.add(new NewProducer(id, new NewEntries(entries, countBlocked(writes))));
             }
         }
         return producers;
+    }
+
+    /** Returns how many of these writes would add an entry in a blocked log directory. */
+    private int countBlocked(List<Write> writes) {
+        Set<String> blocked = heap.blockedDirectories();
+        if (blocked.isEmpty()) {
+            return 0;
+        }
+        return (int) writes.stream()
+                .filter(write -> write.presence() == Presence.ABSENT)
+                .flatMap(write -> broker.logDirectory(write.batch()).stream())
+                .filter(blocked::contains)
+                .count();
     }
 
     // These two run for each new producer. A stream would take longer than their work.

@@ -6,6 +6,7 @@ import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.Throttle;
 import io.tollgate.kafka.broker.TransactionAdapter;
 import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.seen.OldProducers;
@@ -143,7 +144,7 @@ final class TransactionGuard {
         newIds.rememberPaid(user, nowMs);
         Client client = broker.client(request);
         Requester requester = heap.requester(request, user, client, quota.source(client), true);
-        int throttleMs = heap.waitMs(requester, 1, nowMs);
+        int throttleMs = heap.waitMs(requester, NewEntries.AT_COORDINATOR, nowMs);
         if (throttleMs > 0) {
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);
         }
@@ -151,7 +152,7 @@ final class TransactionGuard {
         if (throttleMs > 0) {
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.QUOTA, throttleMs, nowMs);
         }
-        heap.admit(requester, producerId, 1, nowMs);
+        heap.admit(requester, producerId, NewEntries.AT_COORDINATOR, nowMs);
         return false;
     }
 

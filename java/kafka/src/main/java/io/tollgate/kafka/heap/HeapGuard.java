@@ -6,6 +6,7 @@ import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Gauge;
+import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.state.Coordinators;
@@ -13,6 +14,7 @@ import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.steps.Refuser;
 import io.tollgate.kafka.heap.steps.StepMessages;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -62,12 +64,17 @@ public final class HeapGuard {
         return new Requester(user, client, source, isTransactional, sensorBytes);
     }
 
+    /** Returns the log directories that take no entries now. This method allocates nothing. */
+    public Set<String> blockedDirectories() {
+        return refuser.blockedDirectories();
+    }
+
     /**
-     * Asks whether a new producer may add this many entries, and counts a refusal.
+     * Asks whether a new producer may add these entries, and counts a refusal.
      *
      * @return 0 if the producer may pass, and otherwise the throttle time in milliseconds
      */
-    public int waitMs(Requester requester, int entries, long nowMs) {
+    public int waitMs(Requester requester, NewEntries entries, long nowMs) {
         return throttleMs(refuser.waitMs(requester, entries, nowMs));
     }
 
@@ -133,9 +140,9 @@ public final class HeapGuard {
      * Admits a new producer. From now on, the entries that it adds are charged to its user and IP
      * address.
      *
-     * @param entries the number of entries that its current request adds
+     * @param entries the entries that its current request adds
      */
-    public void admit(Requester requester, long producerId, int entries, long nowMs) {
+    public void admit(Requester requester, long producerId, NewEntries entries, long nowMs) {
         refuser.admit(requester, producerId, entries, nowMs);
     }
 

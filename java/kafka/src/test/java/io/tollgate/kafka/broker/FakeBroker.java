@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -76,6 +77,11 @@ public abstract class FakeBroker implements BrokerAdapter {
     @Override
     public boolean isInTransaction(Batch batch) {
         return false;
+    }
+
+    @Override
+    public Optional<String> logDirectory(Batch batch) {
+        return Optional.empty();
     }
 
     @Override

@@ -165,6 +165,15 @@ public final class Ledger {
                 delayNextAdmission(amounts, plan, nowMs);
             }
         }
+        chargeAccounts(requester, client, amounts, plan, nowMs);
+    }
+
+    /**
+     * Like {@link #charge}, but takes nothing from a pool. It is for state that the plan does not
+     * limit, although it limits other state of that kind.
+     */
+    public synchronized void chargeAccounts(
+            Requester requester, Member client, Amounts amounts, Plan plan, long nowMs) {
         User user = user(requester.user());
         user.account.add(amounts, Kind.ALL, plan::windowMs, nowMs);
         address(user, requester.source()).add(amounts, Kind.ALL, plan::windowMs, nowMs);

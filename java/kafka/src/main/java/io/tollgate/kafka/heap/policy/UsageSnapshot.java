@@ -33,6 +33,12 @@ public record UsageSnapshot(
         return current.of(Kind.PACKED) - indexBytes;
     }
 
+    /** Returns the part of {@link #movableBytes} that belongs to blocked log directories. */
+    long blockedBytes() {
+        // Other threads add entries while a snapshot is taken.
+        return Math.min(movableBytes(), store.blockedBytes());
+    }
+
     UsageSnapshot with(Amounts otherCurrent, Amounts otherAfterFailover, long otherIndexBytes) {
         return new UsageSnapshot(
                 otherCurrent, otherAfterFailover, otherIndexBytes, store, recentUnpacks, maxReplicas, isHeapNearlyFull);

@@ -3,7 +3,6 @@ package io.tollgate.kafka.heap.snapshot;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
-import io.tollgate.kafka.heap.policy.StoreState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -24,8 +23,9 @@ import java.util.Map;
  * <p>The background thread normally does that. If it falls behind, or cannot reach a log that is
  * still loading, the thread that adds the entries <i>assists</i>: it moves entries of its own log.
  *
- * <p>If a disk takes no entries, they stay in the heap, and leaders refuse the heaviest clients.
- * Followers and loads cannot refuse. So before the heap is full, the log directory fails.
+ * <p>If a disk takes no entries, they stay in the heap, and leaders refuse the heaviest clients
+ * that write to it. Followers and loads cannot refuse. So before the heap is full, that log
+ * directory fails. The entries of other disks go on moving.
  */
 public final class Mover {
     /** The most bytes that are moved before the log's lock is released. That takes a few ms. */
@@ -121,7 +121,7 @@ public final class Mover {
 
     /** Moves up to {@link #MAX_BYTES} of a log's entries, and returns whether that has worked. */
     private boolean move(TrackedLog log) {
-        boolean isUrgent = planner.current(log.phase()).isAboveCeiling();
+        boolean isUrgent = isUrgent(log);
         if (log.hasFailed() || !isUrgent && files.hasJustFailed(log)) {
             return false;
         }
@@ -139,9 +139,22 @@ public final class Mover {
         }
     }
 
+    /**
+     * Whether a log's directory must take entries or fail, because the heap cannot hold them. That
+     * is so only for a directory that exceeds its equal share of the limit on packed entries. Above
+     * the ceiling at least one does, and none pays for the entries of another.
+     */
+    private boolean isUrgent(TrackedLog log) {
+        Plan plan = planner.current(log.phase());
+        if (!plan.isAboveCeiling()) {
+            return false;
+        }
+        int directories = Math.max(1, usage.directoriesWithMovable().size());
+        return usage.movable(log.state().disk()) > plan.packedLimit().bytes() / directories;
+    }
+
     private void publishState() {
-        StoreState ifWritable = stockLimit.isExceeded() ? StoreState.WRITABLE : StoreState.WITHIN_STOCK_LIMIT;
-        if (usage.setStore(files.isBlocked() ? StoreState.BLOCKED : ifWritable)) {
+        if (usage.setStore(stockLimit.isExceeded(), files.blockedDirectories())) {
             planner.renew();
         }
     }

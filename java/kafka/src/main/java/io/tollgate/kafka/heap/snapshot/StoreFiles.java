@@ -59,7 +59,7 @@ public final class StoreFiles {
 
     private final Set<TrackedLog> waiting = Collections.synchronizedSet(new HashSet<>());
     private final AtomicLong writtenBytes = new AtomicLong();
-    private final Lasting trouble = new Lasting();
+    private final Map<String, Lasting> troubles = new ConcurrentHashMap<>();
     private final RunPool pool = new RunPool();
 
     /** The disks on which the files of an earlier run were deleted. */
@@ -121,8 +121,13 @@ public final class StoreFiles {
 
     /** Whether any disk is blocked. */
     public boolean isBlocked() {
+        return !blockedDirectories().isEmpty();
+    }
+
+    /** Returns those of Kafka's {@code log.dirs} that are blocked. */
+    Set<String> blockedDirectories() {
         failedMs.values().removeIf(timeMs -> jvm.nowMs() - timeMs >= BLOCKED_MS);
-        return !failedMs.isEmpty();
+        return Set.copyOf(failedMs.keySet());
     }
 
     /** Whether it is too early for another write to this log's disk. */
@@ -164,10 +169,10 @@ public final class StoreFiles {
             }
         } catch (IOException e) {
             failedMs.put(disk, jvm.nowMs());
-            if (trouble.isNews(jvm.nowMs())) {
+            if (troubles.computeIfAbsent(disk, name -> new Lasting()).isNews(jvm.nowMs())) {
                 AgentLog.warn("Tollgate cannot move producers to " + disk + " (" + e + "). They stay in the heap, and"
-                        + " mode enforce refuses the heaviest clients. If the heap cannot hold them either, that log"
-                        + " directory fails. Check that disk, and free space on it");
+                        + " mode enforce refuses the heaviest clients that write there. If the heap cannot hold them"
+                        + " either, that log directory fails. Check that disk, and free space on it");
             }
             throw e;
         }

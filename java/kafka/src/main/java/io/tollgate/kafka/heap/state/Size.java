@@ -12,6 +12,7 @@ import io.tollgate.kafka.pack.PackedEntries;
  * <p>A <i>verification</i> is Kafka's {@code VerificationStateEntry}. A log keeps one for a
  * transactional write from the check with its coordinator until the append.
  *
+ * @param disk the one of Kafka's {@code log.dirs} that has the log
  * @param unpackedEntries the number of unpacked entries, without those that have an open
  *     transaction
  * @param packedEntries the number of packed entries, including the {@code storedEntries} on disk
@@ -20,6 +21,7 @@ import io.tollgate.kafka.pack.PackedEntries;
  * @param storeBytes the size of the store's files
  */
 public record Size(
+        String disk,
         long unpackedEntries,
         long packedEntries,
         long storedEntries,
@@ -28,7 +30,7 @@ public record Size(
         long storeBytes,
         long openTransactions,
         long verifications) {
-    static final Size NOTHING = new Size(0, 0, 0, 0, 0, 0, 0, 0);
+    static final Size NOTHING = new Size("", 0, 0, 0, 0, 0, 0, 0, 0);
 
     public static Size of(ProducerState state) {
         return of(state, 0);
@@ -47,6 +49,7 @@ public record Size(
         EntryStore store = state.producers().store();
         long stored = store.entries();
         return new Size(
+                state.disk(),
                 unpacked,
                 packed.count() + stored,
                 stored,

@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.state;
 import io.tollgate.kafka.broker.Coordinator.Bytes;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.heap.policy.Amounts;
+import io.tollgate.kafka.heap.policy.DiskUse;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.StoreState;
@@ -10,9 +11,13 @@ import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.state.TrackedLog.Packed;
 import io.tollgate.kafka.ids.IdTotals;
 import io.tollgate.kafka.jvm.GuardedBy;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Collectors;
 
 /**
  * The running totals of all producer state in the JVM, in bytes for each {@link Kind}. Any thread
@@ -63,7 +68,13 @@ public final class Usage {
     private final AtomicLong addedEntries = new AtomicLong();
     private final AtomicLong unpacks = new AtomicLong();
     private volatile TickReadings readings = new TickReadings(0, 1, 1, false);
-    private final AtomicReference<StoreState> store = new AtomicReference<>(StoreState.WITHIN_STOCK_LIMIT);
+
+    /** The parts of {@link #movable()}, for each log directory that has ever had a packed entry. */
+    private final Map<String, AtomicLong> movableByDirectory = new ConcurrentHashMap<>();
+
+    private volatile boolean isBeyondStockLimit;
+    private volatile Set<String> blockedDirectories = Set.of();
+    private volatile List<DiskUse> disks = List.of();
 
     /** The entries and bytes that were packed since {@link #bytesPerEntry} was last measured. */
     @GuardedBy("this")
@@ -81,6 +92,13 @@ public final class Usage {
         add(storedEntries, after.storedEntries() - before.storedEntries());
         add(indexBytes, after.indexBytes() - before.indexBytes());
         add(storeBytes, after.storeBytes() - before.storeBytes());
+        if (after.movableBytes() != before.movableBytes()) {
+            // The size of a log that does not count names no directory.
+            String directory = after.movableBytes() > 0 ? after.disk() : before.disk();
+            add(
+                    movableByDirectory.computeIfAbsent(directory, name -> new AtomicLong()),
+                    after.movableBytes() - before.movableBytes());
+        }
     }
 
     private static void add(AtomicLong total, long difference) {
@@ -174,9 +192,22 @@ public final class Usage {
         readings = ofTick;
     }
 
-    /** Sets whether packed entries can move to disk, and returns whether that has changed. */
-    public boolean setStore(StoreState next) {
-        return store.getAndSet(next) != next;
+    /** Sets where packed entries can move to disk, and returns whether that has changed. */
+    public synchronized boolean setStore(boolean isBeyond, Set<String> blocked) {
+        boolean hasChanged = isBeyond != isBeyondStockLimit || !blocked.equals(blockedDirectories);
+        isBeyondStockLimit = isBeyond;
+        blockedDirectories = blocked;
+        return hasChanged;
+    }
+
+    /** Returns the log directories that take no entries now. */
+    public Set<String> blockedDirectories() {
+        return blockedDirectories;
+    }
+
+    private StoreState store() {
+        Map<String, Long> blocked = blockedDirectories.stream().collect(Collectors.toMap(name -> name, this::movable));
+        return new StoreState(isBeyondStockLimit, blocked, disks);
     }
 
     public UsageSnapshot snapshot() {
@@ -185,7 +216,7 @@ public final class Usage {
                 Amounts.from(this::current),
                 Amounts.from(this::afterFailover),
                 indexBytes.get(),
-                store.get(),
+                store(),
                 unpacks.get() - latest.oldUnpacks,
                 latest.maxReplicas,
                 latest.isHeapNearlyFull);
@@ -254,6 +285,17 @@ public final class Usage {
     /** Returns the bytes of the packed entries in the heap, which could move to disk. */
     public long movable() {
         return packed() - indexBytes.get();
+    }
+
+    /** Returns the part of {@link #movable()} that belongs to the logs of one log directory. */
+    public long movable(String directory) {
+        AtomicLong ofDirectory = movableByDirectory.get(directory);
+        return ofDirectory == null ? 0 : ofDirectory.get();
+    }
+
+    /** Returns the log directories whose logs have packed entries in the heap. */
+    public List<String> directoriesWithMovable() {
+        return movableByDirectory.keySet().stream().filter(directory -> movable(directory) > 0).toList();
     }
 
     public long addedEntries() {

@@ -11,7 +11,6 @@ import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
-import io.tollgate.kafka.heap.policy.StoreState;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.RecentGrowth;
@@ -172,7 +171,7 @@ public final class HeapDiagnostics {
      * is high.
      */
     String fix(Kind kind) {
-        if (kind == Kind.PACKED && usage.snapshot().store() == StoreState.BLOCKED) {
+        if (kind == Kind.PACKED && !usage.blockedDirectories().isEmpty()) {
             return "Free space in the log directory, and let the client reuse one producer";
         }
         if (kind == Kind.PACKED && usage.storedEntries() > 0) {

@@ -6,6 +6,7 @@ import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.state.Brokers;
@@ -18,6 +19,7 @@ import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.report.Member;
 import io.tollgate.kafka.report.RecentClients;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Decides whether a request may add producer state. It computes the bytes that the request would
@@ -48,22 +50,26 @@ public final class Refuser {
         this.charged = new ChargedPartitions(jvm.secret());
     }
 
-    /**
-     * Returns the milliseconds that a new producer must wait before it adds this many entries, or
-     * 0.
-     */
-    public long waitMs(Requester requester, int entries, long nowMs) {
-        return waitMs(requester, ofEntries(requester, entries).plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
+    /** Returns the milliseconds that a new producer must wait before it adds these entries, or 0. */
+    public long waitMs(Requester requester, NewEntries entries, long nowMs) {
+        Plan plan = planner.current();
+        Amounts amounts = ofEntries(requester, entries, plan).plus(Kind.SENSORS, requester.sensorBytes());
+        return waitMs(requester, amounts, plan, nowMs);
+    }
+
+    /** Returns the log directories that take no entries now. This method allocates nothing. */
+    public Set<String> blockedDirectories() {
+        return usage.blockedDirectories();
     }
 
     /**
      * Charges a new producer for its first entries, and remembers its client for later ones. The
      * charge comes at once, because Kafka may add those entries much later.
      */
-    public void admit(Requester requester, long producerId, int entries, long nowMs) {
+    public void admit(Requester requester, long producerId, NewEntries entries, long nowMs) {
         Member client = Member.of(requester.client());
-        charge(requester, client, ofEntries(requester, entries).plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
-        owners.put(new Owner(producerId, requester, clients.handleOf(client), entries));
+        chargeEntries(requester, client, entries, requester.sensorBytes(), nowMs);
+        owners.put(new Owner(producerId, requester, clients.handleOf(client), entries.count()));
     }
 
     /**
@@ -72,11 +78,12 @@ public final class Refuser {
      * be checked again when it writes.
      */
     public long waitMsForTransactionalId(Requester requester, long idBytes, long nowMs) {
+        Plan plan = planner.current();
         Amounts ofId = Amounts.NONE
                 .plus(Kind.TRANSACTIONAL_IDS, idBytes)
-                .plus(Kind.PACKED, usage.bytesPerEntry())
+                .plus(Kind.PACKED, NewEntries.AT_COORDINATOR.limitedBy(plan) * usage.bytesPerEntry())
                 .plus(Kind.TRANSACTIONS, ObjectSizes.HERE.openTransaction());
-        return waitMs(requester, ofId.plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
+        return waitMs(requester, ofId.plus(Kind.SENSORS, requester.sensorBytes()), plan, nowMs);
     }
 
     public void admitTransactionalId(Requester requester, long idBytes, long nowMs) {
@@ -116,7 +123,7 @@ public final class Refuser {
                 openings.stream().filter(one -> !charged.contains(one)).toList();
         long bytes = uncharged.isEmpty() ? 0 : bytesOnce + uncharged.size() * bytesEach;
         Amounts amounts = Amounts.NONE.plus(Kind.TRANSACTIONS, bytes);
-        long waitMs = waitMs(requester, amounts, nowMs);
+        long waitMs = waitMs(requester, amounts, planner.current(), nowMs);
         if (waitMs == 0 && !uncharged.isEmpty()) {
             charge(requester, Member.of(requester.client()), amounts, nowMs);
             uncharged.forEach(one -> charged.add(one, planner.policy().limits(), nowMs));
@@ -131,7 +138,8 @@ public final class Refuser {
     public void chargeEntry(TrackedLog log, long producerId) {
         Owner owner = log.isLoading() ? null : owners.get(producerId);
         if (owner != null && brokers.replicasIfLeader(log.state()) > 0 && !owner.takePrepaid()) {
-            charge(owner, ofEntries(owner.requester, 1));
+            int blocked = blockedDirectories().contains(log.state().disk()) ? 1 : 0;
+            chargeEntries(owner.requester, clients.use(owner.client), new NewEntries(1, blocked), 0, jvm.nowMs());
         }
     }
 
@@ -143,23 +151,23 @@ public final class Refuser {
     public void chargeVerification(TrackedLog log, long producerId) {
         Owner owner = owners.get(producerId);
         if (owner != null && !limitsOpenings() && !log.state().producers().containsKey(producerId)) {
-            charge(owner, Amounts.NONE.plus(Kind.TRANSACTIONS, Limits.VERIFICATION_BYTES));
+            Amounts amounts = Amounts.NONE.plus(Kind.TRANSACTIONS, Limits.VERIFICATION_BYTES);
+            charge(owner.requester, clients.use(owner.client), amounts, jvm.nowMs());
         }
     }
 
     /**
-     * Returns the bytes to charge for new entries. Each entry of a transactional producer also
-     * counts as an open transaction, because the producer may leave its transaction open.
+     * Returns the bytes of new entries that a plan may limit. Each entry of a transactional
+     * producer also counts as an open transaction, because the producer may leave that open.
      */
-    private Amounts ofEntries(Requester requester, long entries) {
-        long openings = requester.isTransactional() && !limitsOpenings() ? entries : 0;
+    private Amounts ofEntries(Requester requester, NewEntries entries, Plan plan) {
+        long openings = requester.isTransactional() && !limitsOpenings() ? entries.count() : 0;
         return Amounts.NONE
-                .plus(Kind.PACKED, entries * usage.bytesPerEntry())
+                .plus(Kind.PACKED, entries.limitedBy(plan) * usage.bytesPerEntry())
                 .plus(Kind.TRANSACTIONS, openings * ObjectSizes.HERE.openTransaction());
     }
 
-    private long waitMs(Requester requester, Amounts amounts, long nowMs) {
-        Plan plan = planner.current();
+    private long waitMs(Requester requester, Amounts amounts, Plan plan, long nowMs) {
         long waitMs = ledger.waitMs(requester, amounts, plan, nowMs);
         if (waitMs > 0) {
             steps.needed(Step.REFUSE, plan.policy(), usage.all(), 1, nowMs);
@@ -167,8 +175,17 @@ public final class Refuser {
         return waitMs;
     }
 
-    private void charge(Owner owner, Amounts amounts) {
-        charge(owner.requester, clients.use(owner.client), amounts, jvm.nowMs());
+    /**
+     * Charges new entries. Those for a healthy disk still count for their client, so that the log
+     * can name it. But they leave the pools to the clients of a blocked disk.
+     */
+    private void chargeEntries(Requester requester, Member client, NewEntries entries, int sensorBytes, long nowMs) {
+        Plan plan = planner.latest();
+        charge(requester, client, ofEntries(requester, entries, plan).plus(Kind.SENSORS, sensorBytes), nowMs);
+        long unlimitedBytes = (entries.count() - entries.limitedBy(plan)) * usage.bytesPerEntry();
+        if (unlimitedBytes > 0) {
+            ledger.chargeAccounts(requester, client, Amounts.NONE.plus(Kind.PACKED, unlimitedBytes), plan, nowMs);
+        }
     }
 
     private void charge(Requester requester, Member client, Amounts amounts, long nowMs) {

@@ -27,7 +27,7 @@ class LedgerTest {
 
     /** The store is blocked, so entries are limited as soon as they exceed half of the budget. */
     private static Plan planFor(Amounts state) {
-        return Plan.of(POLICY, new UsageSnapshot(state, state, 0, StoreState.BLOCKED, 0, 1, false));
+        return Plan.of(POLICY, new UsageSnapshot(state, state, 0, Stores.BLOCKED, 0, 1, false));
     }
 
     /** The leak adds a budget of entries and one of another kind. Returns the plan after that. */

@@ -46,7 +46,7 @@ class LimitsVectorsTest {
 
     private static List<Kind> refusedWithIds(Policy policy, long idBytes) {
         Amounts state = Amounts.NONE.plus(Kind.TRANSACTIONAL_IDS, idBytes);
-        return Plan.of(policy, new UsageSnapshot(state, state, 0, StoreState.WRITABLE, 0, 1, false))
+        return Plan.of(policy, new UsageSnapshot(state, state, 0, Stores.WRITABLE, 0, 1, false))
                 .rateLimitedKinds();
     }
 }

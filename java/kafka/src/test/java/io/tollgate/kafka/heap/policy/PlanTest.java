@@ -20,7 +20,7 @@ class PlanTest {
     private static final double A_LITTLE = 1.0 / 1_024;
 
     private String share = "0.25";
-    private StoreState store = StoreState.WRITABLE;
+    private StoreState store = Stores.WRITABLE;
     private double unpacked;
     /** The packed entries in the heap. */
     private double packed;
@@ -162,7 +162,7 @@ class PlanTest {
 
     @Test
     void a_blocked_store_gets_entries_refused_as_soon_as_they_exceed_their_part() {
-        store = StoreState.BLOCKED;
+        store = Stores.BLOCKED;
         ids = 0.5;
         packed = 0.5;
         assertRefused();

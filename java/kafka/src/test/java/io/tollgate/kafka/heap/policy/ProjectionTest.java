@@ -20,7 +20,7 @@ class ProjectionTest {
 
     private final Map<Kind, Growth> growths = new EnumMap<>(Kind.class);
     private String mode = "enforce";
-    private StoreState store = StoreState.WRITABLE;
+    private StoreState store = Stores.WRITABLE;
     /** The packed entries in the heap. */
     private double packed;
 

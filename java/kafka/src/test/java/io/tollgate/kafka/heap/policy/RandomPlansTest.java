@@ -30,7 +30,7 @@ class RandomPlansTest {
             long unpacks = anyPartOf(2 * budget / Limits.ENTRY_BYTES, random);
             long index = anyPartOf(1 + current.of(Kind.PACKED), random);
             int replicas = 1 + random.nextInt(5);
-            StoreState store = StoreState.values()[random.nextInt(StoreState.values().length)];
+            StoreState store = Stores.ALL.get(random.nextInt(Stores.ALL.size()));
             boolean isFull = random.nextBoolean();
             return new Drawn(
                     Plan.of(policy, new UsageSnapshot(current, afterFailover, index, store, unpacks, replicas, isFull)),

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.LongSupplier;
 
 /** One of Kafka's {@code log.dirs} for {@link FakeLog}s: a real folder, which a test can break. */
 public final class FakeDisk implements AutoCloseable {
@@ -14,6 +15,9 @@ public final class FakeDisk implements AutoCloseable {
     static {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> delete(SHARED.toFile())));
     }
+
+    /** What it has left, if it comes from {@link SimulatedBroker#addDisk}. */
+    public volatile LongSupplier freeBytes = () -> Long.MAX_VALUE;
 
     private final Path root = newFolder();
 
@@ -25,6 +29,10 @@ public final class FakeDisk implements AutoCloseable {
     public static Path fastFolder() {
         Path memory = Path.of("/dev/shm");
         return Files.isWritable(memory) ? memory : Path.of(System.getProperty("java.io.tmpdir"));
+    }
+
+    boolean has(Path directory) {
+        return directory.startsWith(root);
     }
 
     /** Gives a log a directory on this disk. */

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -48,8 +49,11 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
     /** What the partitions in open transactions take at the coordinator. */
     public long partitionBytes;
 
-    /** What each disk has left. With 0, the disks are full. */
+    /** What the broker's first disk has left. With 0, it is full. */
     public volatile LongSupplier freeBytes = () -> Long.MAX_VALUE;
+
+    /** The disks that are file systems of their own, with their own free space. */
+    final List<FakeDisk> otherDisks = new CopyOnWriteArrayList<>();
 
     public volatile int freeDescriptors = Integer.MAX_VALUE;
     /** What other threads do while the background thread is between two slices. */
@@ -89,7 +93,18 @@ public final class FakeMachine implements Jvm, HeapAdapter, Coordinator {
 
     @Override
     public long freeBytes(Path directory) {
-        return freeBytes.getAsLong();
+        int disk = (int) diskOf(directory);
+        return (disk == 0 ? freeBytes : otherDisks.get(disk - 1).freeBytes).getAsLong();
+    }
+
+    @Override
+    public long diskOf(Path directory) {
+        for (int i = 0; i < otherDisks.size(); i++) {
+            if (otherDisks.get(i).has(directory)) {
+                return i + 1;
+            }
+        }
+        return 0;
     }
 
     @Override

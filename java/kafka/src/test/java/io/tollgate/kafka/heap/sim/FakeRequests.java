@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 
 /** Shows the requests of a {@link SimulatedBroker} to its guard. */
 public final class FakeRequests extends FakeBroker implements TransactionAdapter {
@@ -81,6 +82,11 @@ public final class FakeRequests extends FakeBroker implements TransactionAdapter
     @Override
     public boolean isInTransaction(Batch batch) {
         return ((FakeLog) batch.topic()).isOpen(batch.producerId());
+    }
+
+    @Override
+    public Optional<String> logDirectory(Batch batch) {
+        return Optional.of(((FakeLog) batch.topic()).disk());
     }
 
     @Override

@@ -219,8 +219,19 @@ public final class SimulatedBroker implements AutoCloseable {
         guard.change(next);
     }
 
+    /** Adds a log directory on a file system of its own. */
+    public FakeDisk addDisk() {
+        FakeDisk added = new FakeDisk();
+        machine.otherDisks.add(added);
+        return added;
+    }
+
     /** @return its logs; this broker leads the first */
     public List<FakeLog> addPartition(String topic, int copies) {
+        return addPartition(topic, copies, disk);
+    }
+
+    public List<FakeLog> addPartition(String topic, int copies, FakeDisk onDisk) {
         List<FakeLog> all = new ArrayList<>();
         for (int i = 0; i < copies; i++) {
             FakeLog log = new FakeLog(topic, logs.size());
@@ -228,7 +239,7 @@ public final class SimulatedBroker implements AutoCloseable {
             log.isFirstOrSecondReplica = i < 2;
             log.beforeUnpacking = same -> budget.events().willUnpack(log.in(budget));
             log.records = keepsRecords ? new ArrayList<>() : null;
-            disk.add(log);
+            onDisk.add(log);
             logs.add(log);
             all.add(log);
             replicas.put(log, all);
@@ -475,5 +486,6 @@ public final class SimulatedBroker implements AutoCloseable {
         guard.close();
         logs.forEach(log -> log.producers().store().close());
         disk.close();
+        machine.otherDisks.forEach(FakeDisk::close);
     }
 }

@@ -9,6 +9,7 @@ import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeRequests.Sender;
@@ -101,7 +102,7 @@ class ChargesTest extends Simulation {
     void users_that_have_left_do_not_make_a_new_one_share_the_account_of_a_flood() {
         HeapGuard guard = probe.guardWithoutAdapter();
         for (int user = 0; user < Ledger.ACCOUNTS; user++) {
-            guard.admit(new Requester("gone-" + user, JOB.client(), 1, false), newProducerId(), 1, machine.nowMs);
+            guard.admit(new Requester("gone-" + user, JOB.client(), 1, false), newProducerId(), new NewEntries(1, 0), machine.nowMs);
         }
         assertTrue(probe.ledger().sharedAccountUses() > 0, "the ledger is not full");
         run(2 * WINDOW, MINUTE, minute -> {});

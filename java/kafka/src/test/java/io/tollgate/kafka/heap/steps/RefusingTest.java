@@ -11,7 +11,7 @@ import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Requester;
-import io.tollgate.kafka.heap.policy.StoreState;
+import io.tollgate.kafka.heap.policy.Stores;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeMachine;
@@ -248,13 +248,13 @@ class RefusingTest extends Simulation {
         Ledger ledger = new Ledger();
         for (Kind kind : List.of(Kind.TRANSACTIONS, Kind.PACKED)) {
             Amounts state = kind == Kind.PACKED ? entries : both;
-            Plan plan = Plan.of(policy, new UsageSnapshot(state, state, 0, StoreState.BLOCKED, 0, 1, false));
+            Plan plan = Plan.of(policy, new UsageSnapshot(state, state, 0, Stores.BLOCKED, 0, 1, false));
             for (int user = 0; user < 1_000; user++) {
                 Requester who = new Requester(kind + "-" + user, null, 1, false);
                 ledger.charge(who, null, Amounts.NONE.plus(kind, 400), plan, 0);
             }
         }
-        Plan plan = Plan.of(policy, new UsageSnapshot(both, both, 0, StoreState.BLOCKED, 0, 1, false));
+        Plan plan = Plan.of(policy, new UsageSnapshot(both, both, 0, Stores.BLOCKED, 0, 1, false));
         Requester neighbour = new Requester("neighbour", null, 1, false);
         assertEquals(0, ledger.waitMs(neighbour, Amounts.NONE.plus(Kind.PACKED, 39), plan, 0));
     }
@@ -264,12 +264,12 @@ class RefusingTest extends Simulation {
         Policy policy = probe.planner().policy();
         Amounts state = Amounts.NONE.plus(Kind.PACKED, 2 * BUDGET_BYTES);
         Amounts entry = Amounts.NONE.plus(Kind.PACKED, 39);
-        Plan oneReplica = Plan.of(policy, new UsageSnapshot(state, state, 0, StoreState.BLOCKED, 0, 1, false));
+        Plan oneReplica = Plan.of(policy, new UsageSnapshot(state, state, 0, Stores.BLOCKED, 0, 1, false));
         Ledger ledger = new Ledger();
         for (int n = 0; n < 10_000; n++) {
             ledger.charge(new Requester("user-" + n / 1_000, null, 1, false), null, entry, oneReplica, 0);
         }
-        Plan threeReplicas = Plan.of(policy, new UsageSnapshot(state, state, 0, StoreState.BLOCKED, 0, 3, false));
+        Plan threeReplicas = Plan.of(policy, new UsageSnapshot(state, state, 0, Stores.BLOCKED, 0, 3, false));
         assertEquals(0, ledger.waitMs(new Requester("neighbour", null, 1, false), entry, threeReplicas, 0));
     }
 
