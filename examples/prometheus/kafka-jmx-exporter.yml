@@ -221,7 +221,11 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapLimitPercent:'
     name: tollgate_heap_limit_percent
     type: GAUGE
-    help: "How close the broker is to refusing producers, which begins at 100. Entries that can move to disk do not count, and in mode observe none do."
+    help: "How close the broker is to refusing producers, which begins at 100. It is the higher of two percentages: that of the state that cannot leave the heap, and DiskLimitPercent. In mode observe, entries do not count."
+  - pattern: '^kafka.server<type=ProducerIds><>DiskLimitPercent:'
+    name: tollgate_disk_limit_percent
+    type: GAUGE
+    help: "How close the fullest disk is to taking no more entries. 0 while a broker without the agent could hold all producer state."
   - pattern: '^kafka.server<type=ProducerIds><>HeapBudgetBytes:'
     name: tollgate_heap_budget_bytes
     type: GAUGE
@@ -282,6 +286,10 @@ rules:
     name: tollgate_packed_file_bytes
     type: GAUGE
     help: "The size of the OFFSET.tollgate files beside Kafka's snapshots. Those that the store reads also count in StoreBytes."
+  - pattern: '^kafka.server<type=ProducerIds><>DiskBytes:'
+    name: tollgate_disk_bytes
+    type: GAUGE
+    help: "Disk space used by producer state: the store, the OFFSET.tollgate files, and Kafka's snapshots of the partitions that have such files."
   - pattern: '^kafka.server<type=ProducerIds><>HeapStep:'
     name: tollgate_heap_step
     type: GAUGE
@@ -298,6 +306,10 @@ rules:
     name: tollgate_heap_next_step_seconds
     type: GAUGE
     help: "The time until refusals begin. -1 without a forecast, so check HeapLimitPercent too. 0 while HeapStep is 2."
+  - pattern: '^kafka.server<type=ProducerIds><>DiskNextStepSeconds:'
+    name: tollgate_disk_next_step_seconds
+    type: GAUGE
+    help: "Like HeapNextStepSeconds if the forecast expects a disk to fill before the heap, and otherwise -1."
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER

@@ -376,7 +376,7 @@ tests:
           - exp_labels: { severity: critical, job: kafka, instance: packs }
             exp_annotations:
               summary: "Tollgate cannot move producers to disk on packs"
-              description: "A log directory is nearly full, or writes to it fail. The entries stay in the heap, and mode enforce refuses new producers of the heaviest clients. If the entries fill the heap, the broker takes that directory offline. Search the broker's log for 'Tollgate cannot move producers': it names the directory and the cause. Enlarge or repair that disk, and stop the leaking client. Until then, do not restart the broker or switch to mode pack. Delete no files of Kafka or Tollgate by hand (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
+              description: "A log directory is nearly full, or writes to it fail. The entries stay in the heap, and mode enforce refuses new producers of the heaviest clients that write there. If the entries fill the heap, the broker takes that directory offline. Search the broker's log for 'Tollgate cannot move producers': it names the directory and the cause. Enlarge or repair that disk, and stop the leaking client. Until then, do not restart the broker or switch to mode pack. Delete no files of Kafka or Tollgate by hand (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
 
   - name: a forecast
     interval: 1m
@@ -442,8 +442,65 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: kafka, instance: pauses }
             exp_annotations:
-              summary: "Producer state on pauses reaches its limit if it grows again"
-              description: "In mode enforce, Tollgate then refuses new producers of the heaviest clients. Search the broker's log for 'Tollgate expects': it names the application and the fix (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
+              summary: "Producer state on pauses reaches its heap limit if it grows again"
+              description: "In mode enforce, Tollgate then refuses new producers of the heaviest clients. Search the broker's log for 'Tollgate expects': it names the application, any disk that fills up, and the fix (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
+
+  - name: the alerts say whether the heap or a disk fills up
+    interval: 1m
+    input_series:
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="disk"}', values: '72x20' }
+      - { series: 'tollgate_disk_limit_percent{job="kafka", instance="disk"}', values: '72x20' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="disk"}', values: '7200x20' }
+      - { series: 'tollgate_disk_next_step_seconds{job="kafka", instance="disk"}', values: '7200x20' }
+      # Its heap is fuller, but its disk fills faster.
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="both"}', values: '72x20' }
+      - { series: 'tollgate_disk_limit_percent{job="kafka", instance="both"}', values: '50x20' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="both"}', values: '7200x20' }
+      - { series: 'tollgate_disk_next_step_seconds{job="kafka", instance="both"}', values: '7200x20' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="heap"}', values: '72x20' }
+      - { series: 'tollgate_disk_limit_percent{job="kafka", instance="heap"}', values: '71x20' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="heap"}', values: '7200x20' }
+      - { series: 'tollgate_disk_next_step_seconds{job="kafka", instance="heap"}', values: '-1x20' }
+      # Its leak pauses, and so its forecast ends.
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="paused"}', values: '60x20' }
+      - { series: 'tollgate_disk_limit_percent{job="kafka", instance="paused"}', values: '60x20' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="paused"}', values: '7200x15 -1x5' }
+      - { series: 'tollgate_disk_next_step_seconds{job="kafka", instance="paused"}', values: '7200x15 -1x5' }
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: TollgateNearLimit
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kafka, instance: disk }
+            exp_annotations:
+              summary: "Producer state on disk has reached 72 % of its disk limit"
+              description: &near "At 100 %, Tollgate in mode enforce refuses new producers of the heaviest clients, and their messages can fail. Run 'java -jar tollgate-kafka-agent.jar status' on that broker, or give it the broker's JMX_PORT, which is not the port in this alert. It names the topic, any disk that fills up, the fix and where to find the client (docs/status.md)."
+          - exp_labels: { severity: warning, job: kafka, instance: both }
+            exp_annotations:
+              summary: "Producer state on both has reached 72 % of its heap limit"
+              description: *near
+          - exp_labels: { severity: warning, job: kafka, instance: heap }
+            exp_annotations:
+              summary: "Producer state on heap has reached 72 % of its heap limit"
+              description: *near
+      - eval_time: 20m
+        alertname: TollgateExpectsHarm
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kafka, instance: disk }
+            exp_annotations:
+              summary: "Producer state on disk reaches its disk limit in 2h 0m 0s"
+              description: &expects "In mode enforce, Tollgate then refuses new producers of the heaviest clients. Search the broker's log for 'Tollgate expects': it names the application, any disk that fills up, and the fix (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
+          - exp_labels: { severity: warning, job: kafka, instance: both }
+            exp_annotations:
+              summary: "Producer state on both reaches its disk limit in 2h 0m 0s"
+              description: *expects
+          - exp_labels: { severity: warning, job: kafka, instance: heap }
+            exp_annotations:
+              summary: "Producer state on heap reaches its heap limit in 2h 0m 0s"
+              description: *expects
+          - exp_labels: { severity: warning, job: kafka, instance: paused }
+            exp_annotations:
+              summary: "Producer state on paused reaches its disk limit if it grows again"
+              description: *expects
 
   - name: neither draining state nor a restart raises an alert anew
     interval: 1m

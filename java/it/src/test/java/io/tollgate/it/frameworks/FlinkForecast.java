@@ -29,7 +29,7 @@ class FlinkForecast {
                 long warnedNs = System.nanoTime();
                 assertEquals(0, Guarded.total(broker, "HeapRefusals"));
                 String line = warnings(broker).get(0);
-                int percent = Integer.parseInt(line.replaceAll(".* is at (\\d+) % of its limit.*", "$1"));
+                int percent = Integer.parseInt(line.replaceAll(".* is at (\\d+) % of its heap limit.*", "$1"));
                 assertTrue(percent < 75, "warned only at " + percent + " %");
                 // In so small a budget, each open transaction moves the gauge by several points.
                 job.await("the forecast", () -> Guarded.total(broker, "HeapNextStep") == 2);

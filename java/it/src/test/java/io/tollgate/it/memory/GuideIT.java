@@ -134,7 +134,7 @@ class GuideIT {
     private static String wording(String text) {
         return text.replace("localhost", "127.0.0.1")
                 .replaceAll("\\d[\\d.]*( (s|min|h)\\b)?", "N")
-                .replaceAll("; (limit|refusals) in about N", "")
+                .replaceAll("; (heap|disk) limit in about N", "")
                 .replaceAll("\\s+", " ")
                 .strip();
     }

@@ -76,7 +76,11 @@ final class NewTransactionalIds {
         long producerId = transactions.producerIdOf(paid.transactionalId);
         if (producerId != BrokerAdapter.NONE) {
             quota.remember(paid.user, producerId, nowMs);
-            heap.admit(new Requester(paid.user, paid.client, quota.source(paid.client), true), producerId, NewEntries.NONE, nowMs);
+            heap.admit(
+                    new Requester(paid.user, paid.client, quota.source(paid.client), true),
+                    producerId,
+                    NewEntries.NONE,
+                    nowMs);
         }
     }
 

@@ -46,6 +46,7 @@ public final class BudgetMember implements AutoCloseable {
                 "HeapBudgetBytes", () -> budget.planner.policy().limits().budget());
         beans.attribute("HeapUsedBytes", () -> budget.planner.policy().isOn() ? budget.usage.all() : 0);
         beans.attribute("HeapLimitPercent", () -> budget.diagnostics.gauge().percent());
+        beans.attribute("DiskLimitPercent", budget.diagnostics::diskPercent);
         beans.attribute("UnpackedBytes", () -> snapshot().current().of(Kind.UNPACKED));
         beans.attribute("TransactionBytes", () -> snapshot().current().of(Kind.TRANSACTIONS));
         beans.attribute("TransactionalIdBytes", () -> snapshot().current().of(Kind.TRANSACTIONAL_IDS));
@@ -62,11 +63,13 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("StoreWrittenBytes", budget.storeFiles::writtenBytes);
         beans.attribute("StoreBlocked", () -> budget.storeFiles.isBlocked() ? 1L : 0L);
         beans.attribute("PackedFileBytes", budget.disks()::bytes);
+        beans.attribute("DiskBytes", budget.usage::diskBytes);
         beans.attribute("Unpacked", budget.usage::unpacks);
         beans.attribute("HeapStep", budget.steps::highest);
         beans.attribute("HeapStepTaken", budget.steps::highestTaken);
         beans.attribute("HeapNextStep", budget.forecaster::nextStep);
         beans.attribute("HeapNextStepSeconds", budget.forecaster::nextStepInSeconds);
+        beans.attribute("DiskNextStepSeconds", budget.forecaster::fullDiskInSeconds);
         beans.attribute("Forgotten", budget.loads()::lost);
         beans.attribute("RemovalIdleSeconds", () -> Math.floorDiv(budget.removal.idleMs(), 1_000L));
         beans.attribute("RemovalHeapBytes", budget.stockLimit::removalHeapBytes);

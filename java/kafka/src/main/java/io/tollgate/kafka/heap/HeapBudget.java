@@ -100,9 +100,9 @@ public final class HeapBudget {
         steps = new StepReporter(planner, diagnostics);
         forecaster = new Forecaster(brokers, logs, diagnostics, steps);
         coordinators = new Coordinators(brokers, logs, usage, this::wake, parts);
-        UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, coordinators, diagnostics);
-        packer = new Packer(jvm, planner, logs, usage, steps);
         space = new DiskSpace(jvm, logs, usage, shares);
+        UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, coordinators, space, diagnostics);
+        packer = new Packer(jvm, planner, logs, usage, steps);
         dependence = new Dependence(jvm, planner, brokers, logs, usage, stockLimit, space);
         ids = new IdPacker(jvm, planner, usage, stockLimit, dependence, steps, faults, this::wake);
         responses = ResponseAllowance.ofFreeHeap(jvm, planner, usage, stockLimit);

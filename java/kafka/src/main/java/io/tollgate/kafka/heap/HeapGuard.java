@@ -167,7 +167,7 @@ public final class HeapGuard {
 
     /** Returns how close producer state is to its limit, as a phrase for a warning. */
     public String describeGauge() {
-        return StepMessages.gauge(Gauge.of(planner.latest()).percent());
+        return "producer state is " + StepMessages.gauge(Gauge.of(planner.outlook()));
     }
 
     long refusalsDecided() {

@@ -111,12 +111,13 @@ final class Tick {
             merger.tick(policy);
             mover.tick(planner.current());
         }
+        counter.countDisks(jvm.nowMs());
         Plan plan = planner.renew();
         sensors.tick(plan);
         snapshots.tick(policy);
         dependence.update();
         steps.tick(policy, jvm.nowMs());
-        forecaster.tick(plan, jvm.nowMs());
+        forecaster.tick(planner.outlook(), jvm.nowMs());
         boolean hasBacklog = oldProducers.catchUp();
         return hasBacklog || hasIdsLeft || sensors.isInRound() ? 0 : dueInMs(plan);
     }

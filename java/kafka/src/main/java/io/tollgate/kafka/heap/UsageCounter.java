@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.RecentGrowth;
@@ -12,6 +13,8 @@ import io.tollgate.kafka.heap.state.Usage.TickReadings;
 import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.heap.steps.IdleVerifications;
 import io.tollgate.kafka.jvm.Jvm;
+import java.nio.file.Path;
+import java.util.List;
 
 /**
  * Updates the {@link Usage} with the changes that Kafka does not report to the agent. Only the
@@ -21,11 +24,15 @@ final class UsageCounter {
     /** The milliseconds between two readings of the replica counts, while the heap has room. */
     private static final long CALM_REPLICAS_MS = 60_000;
 
+    /** The least milliseconds between two measurements of the disks. Each walks all logs. */
+    private static final long DISKS_MS = 1_000;
+
     private final Jvm jvm;
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final Usage usage;
     private final Coordinators coordinators;
+    private final DiskSpace space;
     private final HeapDiagnostics diagnostics;
 
     private final HeapPressure pressure = new HeapPressure();
@@ -35,6 +42,7 @@ final class UsageCounter {
     private boolean isHeapFilling;
     private int maxReplicas = 1;
     private long replicasReadMs = Long.MIN_VALUE / 2;
+    private long disksReadMs = Long.MIN_VALUE / 2;
 
     UsageCounter(
             Jvm jvm,
@@ -42,12 +50,14 @@ final class UsageCounter {
             TrackedLogs logs,
             Usage usage,
             Coordinators coordinators,
+            DiskSpace space,
             HeapDiagnostics diagnostics) {
         this.jvm = jvm;
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
         this.coordinators = coordinators;
+        this.space = space;
         this.diagnostics = diagnostics;
     }
 
@@ -77,9 +87,30 @@ final class UsageCounter {
         }
     }
 
-    /** Removes the idle verifications of all logs, if the plan calls for that. */
+    /** Removes the idle verifications of all logs, if the plan calls for that, and counts the rest. */
     void removeIdleVerifications(Plan plan) {
         IdleVerifications.remove(plan, logs.open(), jvm.wallMs());
+        usage.setIdleVerifications(IdleVerifications.count(plan.policy(), logs.open(), jvm.wallMs()));
+    }
+
+    /**
+     * Measures the disks whose logs have packed entries or packed files. No other disk can bring a
+     * refusal, however full it is. The metadata log often has such a disk.
+     */
+    void countDisks(long nowMs) {
+        if (nowMs - disksReadMs < DISKS_MS) {
+            return;
+        }
+        disksReadMs = nowMs;
+        List<Long> withMovable =
+                usage.directoriesWithMovable().stream().map(this::diskOf).toList();
+        usage.setDisks(space.use().stream()
+                .filter(disk -> disk.usedBytes() > 0 || withMovable.contains(diskOf(disk.directory())))
+                .toList());
+    }
+
+    private long diskOf(String directory) {
+        return jvm.diskOf(Path.of(directory));
     }
 
     /**

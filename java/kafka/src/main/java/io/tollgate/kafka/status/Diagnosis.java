@@ -78,7 +78,8 @@ final class Diagnosis {
         }
         Long seconds = reading.number("HeapNextStepSeconds");
         if (seconds != null && seconds < SOON_SECONDS && reading.count("HeapStep") == 0) {
-            now.add("limit in about " + time(seconds));
+            String place = reading.number("DiskNextStepSeconds") == null ? "heap" : "disk";
+            now.add(place + " limit in about " + time(seconds));
             warnOfLeak();
         }
     }

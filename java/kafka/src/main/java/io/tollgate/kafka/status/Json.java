@@ -22,6 +22,7 @@ final class Json {
                 field("commit", reading.text("Commit")),
                 field("mode", reading.text("Mode")),
                 field("limit_percent", reading.limitPercent()),
+                field("limit_of", reading.limitOf()),
                 field("step", reading.number("HeapStep")),
                 field("next_step_seconds", reading.number("HeapNextStepSeconds")),
                 field("removal_idle_seconds", reading.removalIdleSeconds()),

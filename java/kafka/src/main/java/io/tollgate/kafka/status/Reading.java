@@ -26,6 +26,8 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
         "PartsOffNames",
         "Faults",
         "HeapLimitPercent",
+        "DiskLimitPercent",
+        "DiskNextStepSeconds",
         "HeapStep",
         "HeapStepTaken",
         "RefusedForQuota",
@@ -84,6 +86,15 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
     /** @return the gauge; null without a budget, where its 0 would look like good news */
     Long limitPercent() {
         return isBudgetOn() ? number("HeapLimitPercent") : null;
+    }
+
+    /** Returns what the gauge measures: "heap" or "disk". It is null if the gauge is missing or 0. */
+    String limitOf() {
+        Long percent = limitPercent();
+        if (percent == null || percent == 0) {
+            return null;
+        }
+        return count("DiskLimitPercent") >= percent ? "disk" : "heap";
     }
 
     /**

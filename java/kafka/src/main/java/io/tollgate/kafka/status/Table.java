@@ -83,10 +83,18 @@ final class Table {
                 + (worst.node().id() == null ? "" : " (node " + worst.node().id() + ")")
                 + ": " + worst.now()
                 + (worst.error() == null ? "" : ": " + worst.error())
-                + (percent == null ? "" : "; at " + percent + " % of its limit")
+                + (percent == null ? "" : "; at " + percent + " % of its limit" + place(worst.reading()))
                 + (partsOff == null || partsOff.isEmpty() ? "" : "; off: " + String.join(",", partsOff))
                 + (rows.size() == 1 ? "" : ". Nodes that are ok: " + ok + " of " + rows.size());
         return verdict(worst.health(), text);
+    }
+
+    private static String place(Reading reading) {
+        String limitOf = reading.limitOf();
+        if (limitOf == null) {
+            return "";
+        }
+        return limitOf.equals("disk") ? " on disk" : " in the heap";
     }
 
     /** Nagios takes what follows a bar for performance data. */

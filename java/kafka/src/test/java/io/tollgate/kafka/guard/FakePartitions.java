@@ -7,6 +7,7 @@ import io.tollgate.kafka.broker.FakeBroker;
 import io.tollgate.kafka.broker.Throttle;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -25,6 +26,9 @@ final class FakePartitions extends FakeBroker {
     RuntimeException failureToResubmit;
     boolean hasTold;
     String lastMessage;
+    /** The log directory of all partitions, or null. */
+    String logDirectory;
+
     int locksTaken;
     boolean canResubmit = true;
     final BlockingQueue<Object> resubmitted = new LinkedBlockingQueue<>();
@@ -57,6 +61,11 @@ final class FakePartitions extends FakeBroker {
                 : state.contains(List.<Object>of(batch.partition(), batch.producerId()))
                         ? Presence.PRESENT
                         : Presence.ABSENT;
+    }
+
+    @Override
+    public Optional<String> logDirectory(Batch batch) {
+        return Optional.ofNullable(logDirectory);
     }
 
     @Override

@@ -44,6 +44,7 @@ class GuardHeapTest extends ProduceRig {
     private long flood() throws Exception {
         machine.freeBytes = () -> 0;
         FakeLog followed = new FakeLog("followed");
+        broker.logDirectory = followed.disk();
         followed.open(budget);
         synchronized (followed) {
             for (long id = 3 * NEW; id < 3 * NEW + FakeMachine.BUDGET; id++) {
@@ -164,7 +165,7 @@ class GuardHeapTest extends ProduceRig {
             flood();
             assertTrue(lines.soFar().stream()
                     .anyMatch(line -> line.matches("Tollgate refuses transactional producers of user alice"
-                            + "\\D*100 % of its limit.*loses records.*")));
+                            + "\\D*100 % of its disk limit.*loses records.*")));
         }
     }
 }

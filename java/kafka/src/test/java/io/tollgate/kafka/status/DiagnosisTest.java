@@ -17,8 +17,9 @@ class DiagnosisTest {
             PackedEntries=9                           | OK       | keeps producers packed         | Reuse
             PackedTransactionalIds=9                  | OK       | keeps producers packed         | Reuse
             HeapNextStepSeconds=259200                | OK       | watches                        |
-            HeapNextStepSeconds=10800                 | WARNING  | watches; limit in about 3 h    | Reuse
-            HeapNextStepSeconds=0                     | WARNING  | watches; limit in about 1 min  | Reuse
+            HeapNextStepSeconds=10800                 | WARNING  | watches; heap limit in about 3 h | Reuse
+            HeapNextStepSeconds=0                     | WARNING  | watches; heap limit in about 1 min | Reuse
+            HeapNextStepSeconds=7200 DiskNextStepSeconds=7200 | WARNING | watches; disk limit in about 2 h | Reuse
             StoredEntries=9 PackedEntries=9           | WARNING  | keeps producers on disk        | Reuse
             HeapStep=2 HeapLimitPercent=100           | CRITICAL | refuses new producers          | mode=pack
             StoreBlocked=1                            | CRITICAL | cannot move producers to disk  | names the disk

@@ -136,9 +136,22 @@ class StatusCommandTest {
         String calm = node(1, 3, Map.of("", bean("")));
         String near = node(2, 3, Map.of("", bean("HeapLimitPercent=96 PartsOffNames=engine")));
         assertEquals(
-                "WARNING: " + near + " (node 2): watches; at 96 % of its limit; off: engine. Nodes that are ok: 1 of 2",
+                "WARNING: " + near
+                        + " (node 2): watches; at 96 % of its limit in the heap; off: engine. Nodes that are ok: 1 of 2",
                 Run.status(calm, near).output().lines().findFirst().orElseThrow());
         assertTrue(Run.status(calm).output().startsWith("OK: "));
+    }
+
+    @Test
+    void the_verdict_and_the_json_say_whether_the_gauge_is_of_the_heap_or_of_a_disk() throws Exception {
+        String disk = broker("HeapLimitPercent=72 DiskLimitPercent=72");
+        String heap = broker("HeapLimitPercent=72 DiskLimitPercent=71");
+        Run.status(disk).assertSays(1, "at 72 % of its limit on disk");
+        Run.status(heap).assertSays(1, "at 72 % of its limit in the heap");
+        JsonNode json = new ObjectMapper()
+                .readTree(Run.status("--json", disk, heap, broker("HeapLimitPercent=0"))
+                        .output());
+        assertEquals(List.of("disk", "heap", "null"), json.findValuesAsText("limit_of"));
     }
 
     @Test

@@ -4,16 +4,20 @@ import io.tollgate.kafka.heap.policy.Trend.Growth;
 import java.util.Comparator;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * Predicts when the broker begins to refuse new state. It extrapolates the state that cannot leave
- * the heap, and asks {@link Plan} what it would do at that size. So the forecast has no thresholds
- * of its own. It does not predict a full disk.
+ * Predicts when the broker begins to refuse new state, for its heap or for a disk.
  *
- * @param growths the expected growth of each kind of state. For packed entries, it is that of the
- *     store's index
+ * <p>For the heap, it extrapolates the state that cannot leave it, and asks {@link Plan} what it
+ * would do at that size. For a disk, it extrapolates what producer state needs there, and takes
+ * Kafka's own files to keep their size. So the forecast has no thresholds of its own.
+ *
+ * @param growths the expected growth of each kind of state in the heap. For packed entries, it is
+ *     that of the store's index
+ * @param diskGrowths the expected growth of {@link DiskUse#neededBytes}, by the disk's directory
  */
-public record Projection(Plan plan, Map<Kind, Growth> growths) {
+public record Projection(Plan plan, Map<Kind, Growth> growths, Map<String, Growth> diskGrowths) {
     private static final long HORIZON_MS = 14 * 86_400_000L;
 
     /**
@@ -21,11 +25,26 @@ public record Projection(Plan plan, Map<Kind, Growth> growths) {
      *
      * @param kind the kind of state that grows most
      * @param bytesPerMs the growth rate of that kind
+     * @param gauge the present gauge of the heap or the disk that fills up
      */
-    public record Forecast(long inMs, Kind kind, double bytesPerMs) {}
+    public record Forecast(long inMs, Kind kind, double bytesPerMs, Gauge gauge) {}
 
     /** Returns when refusals begin. The result is empty if growth brings none within two weeks. */
     public Optional<Forecast> refusals() {
+        Stream<Forecast> forDisks = plan.disksInUse().stream().flatMap(disk -> forDisk(disk).stream());
+        return Stream.concat(forDisks, forHeap().stream()).min(Comparator.comparingLong(Forecast::inMs));
+    }
+
+    private Optional<Forecast> forDisk(DiskUse disk) {
+        Growth growth = diskGrowths.get(disk.directory());
+        if (growth == null || growth.within(HORIZON_MS) <= disk.roomBytes()) {
+            return Optional.empty();
+        }
+        long inMs = (long) (disk.roomBytes() / growth.perMs());
+        return Optional.of(new Forecast(inMs, Kind.PACKED, growth.perMs(), Gauge.of(disk)));
+    }
+
+    private Optional<Forecast> forHeap() {
         Kind fastest = growths.keySet().stream()
                 .max(Comparator.comparingDouble(kind -> growths.get(kind).within(HORIZON_MS)))
                 .orElseThrow();
@@ -43,7 +62,7 @@ public record Projection(Plan plan, Map<Kind, Growth> growths) {
                 beforeMs = middleMs;
             }
         }
-        return Optional.of(new Forecast(atMs, fastest, growths.get(fastest).perMs()));
+        return Optional.of(new Forecast(atMs, fastest, growths.get(fastest).perMs(), Gauge.ofHeap(plan)));
     }
 
     private boolean refusesAt(long ms) {
@@ -52,7 +71,7 @@ public record Projection(Plan plan, Map<Kind, Growth> growths) {
                 kind -> growths.containsKey(kind) ? now.afterFailover().of(kind) + growthOf(kind, ms) : 0);
         Amounts current = Amounts.from(kind -> (long) (afterFailover.of(kind) * currentFraction(kind)));
         UsageSnapshot later = now.with(current, afterFailover, now.indexBytes() + growthOf(Kind.PACKED, ms));
-        return !Plan.of(plan.policy(), later).rateLimitedKinds().isEmpty();
+        return !Plan.of(plan.policy(), later).kindsLimitedForHeap().isEmpty();
     }
 
     private long growthOf(Kind kind, long ms) {

@@ -39,6 +39,12 @@ public record UsageSnapshot(
         return Math.min(movableBytes(), store.blockedBytes());
     }
 
+    /** Returns this usage less some bytes of open transactions and verifications. */
+    public UsageSnapshot withoutTransactions(long bytes) {
+        long change = -Math.min(bytes, current.of(Kind.TRANSACTIONS));
+        return with(current.plus(Kind.TRANSACTIONS, change), afterFailover.plus(Kind.TRANSACTIONS, change), indexBytes);
+    }
+
     UsageSnapshot with(Amounts otherCurrent, Amounts otherAfterFailover, long otherIndexBytes) {
         return new UsageSnapshot(
                 otherCurrent, otherAfterFailover, otherIndexBytes, store, recentUnpacks, maxReplicas, isHeapNearlyFull);

@@ -142,7 +142,9 @@ public final class DiskSpace {
 
     /** Claims disk space for a file of a log's store. A loading log leaves no reserve. */
     Closeable claimForStore(TrackedLog log, long bytes, Reserve reserve) throws IOException {
-        return log.isLoading() ? claimForSnapshot(log, bytes) : claim(log.state().directory(), bytes, reserve);
+        return log.isLoading()
+                ? claimForSnapshot(log, bytes)
+                : claim(log.state().directory(), bytes, reserve);
     }
 
     private Closeable claim(Path directory, long bytes, long keptBytes) throws IOException {

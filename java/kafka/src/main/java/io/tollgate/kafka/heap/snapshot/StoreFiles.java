@@ -150,7 +150,11 @@ public final class StoreFiles {
     long add(TrackedLog log, long maxHeapBytes, boolean isUrgent) throws IOException {
         long before = log.size().storedEntries();
         long bytes = Math.min(maxHeapBytes, log.size().movableBytes());
-        write(log, bytes, isUrgent ? Reserve.NONE : Reserve.ROLLS_AND_MERGES, disk -> log.moveToDisk(maxHeapBytes, disk));
+        write(
+                log,
+                bytes,
+                isUrgent ? Reserve.NONE : Reserve.ROLLS_AND_MERGES,
+                disk -> log.moveToDisk(maxHeapBytes, disk));
         long moved = Math.max(0, log.size().storedEntries() - before);
         if (log.isLoading() || storeOf(log).runs() >= MAX_RUNS) {
             merge(log);

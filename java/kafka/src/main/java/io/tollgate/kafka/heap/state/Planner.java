@@ -152,6 +152,20 @@ public final class Planner {
         return phase == Phase.LOADING ? loading : running;
     }
 
+    /**
+     * Returns the plan that the gauge and the forecast report, for the usage at this moment. It
+     * leaves out the idle verifications, which are removed before they could bring a refusal. While
+     * the broker does refuse, it leaves out nothing.
+     */
+    public Plan outlook() {
+        Plan plan = Plan.of(policy(), usage.snapshot());
+        long idleBytes = usage.idleVerificationBytes();
+        if (idleBytes == 0 || !plan.kindsLimitedForHeap().isEmpty()) {
+            return plan;
+        }
+        return Plan.of(plan.policy(), plan.usage().withoutTransactions(idleBytes));
+    }
+
     // The methods below are shorthands for the phase of open logs.
 
     public Plan current() {

@@ -75,6 +75,7 @@ public final class Usage {
     private volatile boolean isBeyondStockLimit;
     private volatile Set<String> blockedDirectories = Set.of();
     private volatile List<DiskUse> disks = List.of();
+    private volatile long idleVerifications;
 
     /** The entries and bytes that were packed since {@link #bytesPerEntry} was last measured. */
     @GuardedBy("this")
@@ -205,6 +206,25 @@ public final class Usage {
         return blockedDirectories;
     }
 
+    /** Sets the use of each disk whose logs have packed entries or packed files. */
+    public void setDisks(List<DiskUse> measured) {
+        disks = measured;
+    }
+
+    /** Returns the bytes of the store, the packed files, and Kafka's snapshots beside those. */
+    public long diskBytes() {
+        return disks.stream().mapToLong(DiskUse::usedBytes).sum();
+    }
+
+    /** Sets the number of verifications that would be removed before any refusal. */
+    public void setIdleVerifications(long count) {
+        idleVerifications = count;
+    }
+
+    long idleVerificationBytes() {
+        return idleVerifications * Limits.VERIFICATION_BYTES;
+    }
+
     private StoreState store() {
         Map<String, Long> blocked = blockedDirectories.stream().collect(Collectors.toMap(name -> name, this::movable));
         return new StoreState(isBeyondStockLimit, blocked, disks);
@@ -295,7 +315,9 @@ public final class Usage {
 
     /** Returns the log directories whose logs have packed entries in the heap. */
     public List<String> directoriesWithMovable() {
-        return movableByDirectory.keySet().stream().filter(directory -> movable(directory) > 0).toList();
+        return movableByDirectory.keySet().stream()
+                .filter(directory -> movable(directory) > 0)
+                .toList();
     }
 
     public long addedEntries() {

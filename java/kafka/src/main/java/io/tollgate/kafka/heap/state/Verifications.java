@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.state;
 import io.tollgate.kafka.broker.ProducerState;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Removes the verifications of one log that no request needs any more. A <i>verification</i> is
@@ -36,6 +37,17 @@ public final class Verifications {
 
     public void endRequestsBefore(long timeMs) {
         reusedMs.values().removeIf(requestMs -> requestMs < timeMs);
+    }
+
+    /** Counts those that {@link #removeBefore} would remove. The caller holds the log's lock. */
+    public long countBefore(long wallMs) {
+        AtomicLong count = new AtomicLong();
+        state.removeVerifications(wallMs, producerId -> {
+            count.addAndGet(reusedMs.containsKey(producerId) ? 0 : 1);
+            // Each of them stays.
+            return true;
+        });
+        return count.get();
     }
 
     /**

@@ -1,7 +1,6 @@
 package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.config.Capability;
-import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.log.AgentLog;
@@ -47,10 +46,10 @@ final class ForecastLog {
         String who = enforces ? "to " : "that mode enforce would ";
         String when = forecast.inMs() < 1_000 ? "any moment now" : "in about " + StepMessages.time(forecast.inMs());
         String rate = StepMessages.megabytes((long) (forecast.bytesPerMs() * HOUR_MS));
-        return "Tollgate expects " + who + "refuse new producers: "
-                + StepMessages.gauge(Gauge.of(plan).percent()) + ", and "
+        return "Tollgate expects " + who + "refuse new producers: producer state is "
+                + StepMessages.gauge(forecast.gauge()) + "; "
                 + StepMessages.nameOf(forecast.kind()) + " grow by " + rate + " per hour. "
-                + (enforces ? "Messages can fail " : "That would begin ") + when + ". "
-                + diagnostics.origin(forecast) + " " + diagnostics.fix(forecast.kind());
+                + (enforces ? "Messages can fail " : "That would be ") + when + ". "
+                + diagnostics.origin(forecast) + " " + diagnostics.fix(forecast);
     }
 }

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.heap.policy.DiskUse;
 import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Plan;
@@ -10,8 +11,10 @@ import io.tollgate.kafka.heap.policy.Trend;
 import io.tollgate.kafka.heap.policy.Trend.Growth;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,7 +27,7 @@ import java.util.Optional;
  * its limit, only growth that comes day after day counts. Near the limit, any growth counts.
  */
 public final class Forecaster {
-    /** The value of {@code HeapLimitPercent} from which producer state counts as near its limit. */
+    /** The {@link Gauge} from which the heap or a disk counts as near its limit, in per cent. */
     private static final int NEAR_PERCENT = 67;
     /**
      * The warm-up time after startup, in milliseconds. Daily growth rates ignore it, because state
@@ -32,15 +35,18 @@ public final class Forecaster {
      */
     private static final long STARTUP_MS = 30 * 60_000;
 
-    private static final Forecast NONE = new Forecast(-1, null, 0);
-    private static final Forecast UNDER_WAY = new Forecast(0, null, 0);
+    private static final Forecast NONE = new Forecast(-1, null, 0, null);
+    private static final Forecast UNDER_WAY = new Forecast(0, null, 0, null);
 
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final StepReporter steps;
 
-    // Only the background thread uses these three fields.
+    // Only the background thread uses these four fields.
     private final Map<Kind, Trend> trends = new EnumMap<>(Kind.class);
+
+    /** The history of each disk that producer state uses, by its directory. */
+    private final Map<String, Trend> diskTrends = new HashMap<>();
 
     private final ForecastLog log;
     private long nextSampleMs;
@@ -54,9 +60,11 @@ public final class Forecaster {
         this.log = new ForecastLog(diagnostics);
     }
 
+    /** Updates the forecast, from the plan of {@link Planner#outlook}. */
     public void tick(Plan plan, long nowMs) {
         if (!plan.policy().isOn()) {
             trends.clear();
+            diskTrends.clear();
             latest = NONE;
             return;
         }
@@ -91,24 +99,43 @@ public final class Forecaster {
     }
 
     /**
-     * Adds the amounts that cannot leave the heap to their histories. If the background thread is
-     * late, each sample that it has missed gets the same amounts.
+     * Adds the amounts that cannot leave the heap, and those on the disks, to their histories. If
+     * the background thread is late,
+     * each sample that it has missed gets the same amounts.
      */
     private void sample(UsageSnapshot usage, long nowMs) {
         long due = 1 + (nowMs - nextSampleMs) / Trend.SAMPLE_MS;
         nextSampleMs += due * Trend.SAMPLE_MS;
         trends.forEach((kind, trend) -> trend.add(
                 kind == Kind.PACKED ? usage.indexBytes() : usage.afterFailover().of(kind), due));
+        List<DiskUse> disks = usage.store().disks();
+        diskTrends.keySet().retainAll(disks.stream().map(DiskUse::directory).toList());
+        for (DiskUse disk : disks) {
+            diskTrends
+                    .computeIfAbsent(disk.directory(), directory -> new Trend(STARTUP_MS))
+                    .add(disk.neededBytes(), due);
+        }
     }
 
     private Projection project(Plan plan) {
-        boolean isNear = Gauge.of(plan).percent() >= NEAR_PERCENT;
+        long heapPercent = Gauge.ofHeap(plan).percent();
         Map<Kind, Growth> growths = new EnumMap<>(Kind.class);
-        trends.forEach((kind, trend) -> {
-            long expirationMs = plan.policy().lifetimeMs(kind);
-            growths.put(kind, isNear ? trend.atWorst(expirationMs) : trend.lasting(expirationMs));
-        });
-        return new Projection(plan, growths);
+        trends.forEach((kind, trend) ->
+                growths.put(kind, growthOf(trend, heapPercent, plan.policy().lifetimeMs(kind))));
+        Map<String, Growth> diskGrowths = new HashMap<>();
+        for (DiskUse disk : plan.usage().store().disks()) {
+            Trend trend = diskTrends.get(disk.directory());
+            if (trend != null) {
+                diskGrowths.put(
+                        disk.directory(),
+                        growthOf(trend, disk.percent(), plan.policy().lifetimeMs(Kind.PACKED)));
+            }
+        }
+        return new Projection(plan, growths, diskGrowths);
+    }
+
+    private static Growth growthOf(Trend trend, long percent, long expirationMs) {
+        return percent >= NEAR_PERCENT ? trend.atWorst(expirationMs) : trend.lasting(expirationMs);
     }
 
     /**
@@ -124,5 +151,11 @@ public final class Forecaster {
      */
     public long nextStepInSeconds() {
         return Math.floorDiv(latest.inMs(), 1_000L);
+    }
+
+    /** Returns the seconds until refusals if a full disk is expected to bring them, or else -1. */
+    public long fullDiskInSeconds() {
+        Forecast forecast = latest;
+        return forecast.gauge() != null && forecast.gauge().isOfDisk() ? forecast.inMs() / 1_000 : -1;
     }
 }

@@ -8,7 +8,6 @@ import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
-import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.heap.state.Brokers;
@@ -22,6 +21,7 @@ import io.tollgate.kafka.heap.steps.StepReporter.Step;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.TopClients;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -100,7 +100,12 @@ public final class HeapDiagnostics {
 
     /** Returns the gauge for the usage at this moment, which may be newer than the latest plan. */
     public Gauge gauge() {
-        return Gauge.of(Plan.of(planner.policy(), usage.snapshot()));
+        return Gauge.of(planner.outlook());
+    }
+
+    /** Returns the gauge for the fullest disk in per cent, or 0 while no entry has to move. */
+    public long diskPercent() {
+        return Gauge.ofFullestDisk(planner.outlook()).map(Gauge::percent).orElse(0L);
     }
 
     // The next four methods are JMX attributes. Each returns an empty string if there is nothing to
@@ -171,8 +176,9 @@ public final class HeapDiagnostics {
      * is high.
      */
     String fix(Kind kind) {
-        if (kind == Kind.PACKED && !usage.blockedDirectories().isEmpty()) {
-            return "Free space in the log directory, and let the client reuse one producer";
+        Optional<String> directory = kind == Kind.PACKED ? directoryInNeed() : Optional.empty();
+        if (directory.isPresent()) {
+            return StepMessages.fixForDisk(directory.get());
         }
         if (kind == Kind.PACKED && usage.storedEntries() > 0) {
             return StepMessages.fixFor(kind);
@@ -185,6 +191,20 @@ public final class HeapDiagnostics {
             return "The packed producers keep writing, so add heap. Look for a leak only if ProducerIdCount grows";
         }
         return "Let clients reuse one producer. Add heap if no client leaks";
+    }
+
+    /** Returns the advice for an operator whose heap or disk is expected to fill up. */
+    String fix(Forecast forecast) {
+        Gauge gauge = forecast.gauge();
+        return gauge.isOfDisk() ? StepMessages.fixForDisk(gauge.directory()) : fix(forecast.kind());
+    }
+
+    /** Returns a log directory that is blocked, or else one whose disk makes the gauge high. */
+    private Optional<String> directoryInNeed() {
+        Gauge gauge = gauge();
+        return usage.blockedDirectories().stream()
+                .max(Comparator.comparingLong(usage::movable))
+                .or(() -> Optional.ofNullable(gauge.percent() >= SIGNIFICANT_PERCENT ? gauge.directory() : null));
     }
 
     boolean isStarting() {
@@ -219,6 +239,10 @@ public final class HeapDiagnostics {
      * Entries that were loaded at startup are not part of that growth.
      */
     String origin(Forecast forecast) {
+        if (forecast.gauge().isOfDisk()) {
+            // A disk's growth includes copies and a reserve, for which no client is charged.
+            return culprits(Kind.PACKED, recentEntries * usage.bytesPerEntry());
+        }
         return culprits(forecast.kind(), (long) (forecast.bytesPerMs() * GROWTH_MS));
     }
 

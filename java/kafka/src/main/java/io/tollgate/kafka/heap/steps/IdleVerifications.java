@@ -1,15 +1,17 @@
 package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import java.util.Collection;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Removes the verification entries whose transactional writes have long ended, if refusals are
  * about to begin. Until then they stay as in Kafka, where they keep a first batch that is retried
- * late from being overtaken.
+ * late from being overtaken. They cannot bring a refusal, so the gauge leaves them out.
  */
 public final class IdleVerifications {
     private IdleVerifications() {}
@@ -20,11 +22,33 @@ public final class IdleVerifications {
         if (!policy.allows(Capability.DROP_VERIFICATIONS) || !plan.isNearRefusals()) {
             return;
         }
-        long idleMs = Math.max(policy.windowMs(), policy.verificationMs());
         for (TrackedLog log : logs) {
             if (log.size().verifications() > 0) {
-                log.removeVerifications(idleMs, wallMs);
+                log.removeVerifications(idleMs(policy), wallMs);
             }
         }
+    }
+
+    /**
+     * Returns how many of them these open logs have. It is 0 if the mode removes none, or if they
+     * are too few to be worth a walk under each log's lock. The caller holds no log's lock.
+     */
+    public static long count(Policy policy, Collection<TrackedLog> logs, long wallMs) {
+        long all = logs.stream().mapToLong(log -> log.size().verifications()).sum();
+        boolean areMany = all * Limits.VERIFICATION_BYTES >= Plan.slackOf(policy.limits());
+        if (!policy.allows(Capability.DROP_VERIFICATIONS) || !areMany) {
+            return 0;
+        }
+        AtomicLong idle = new AtomicLong();
+        for (TrackedLog log : logs) {
+            if (log.size().verifications() > 0) {
+                log.withLock(() -> idle.addAndGet(log.verifications().countBefore(wallMs - idleMs(policy))));
+            }
+        }
+        return idle.get();
+    }
+
+    private static long idleMs(Policy policy) {
+        return Math.max(policy.windowMs(), policy.verificationMs());
     }
 }

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.report.Portion;
@@ -54,6 +55,10 @@ public final class StepMessages {
         };
     }
 
+    static String fixForDisk(String directory) {
+        return "Free space in " + directory + ". Let the client reuse one producer";
+    }
+
     /**
      * Returns the topic with the largest amount, if it has at least a quarter of the total. If a
      * leak spreads over many topics, the fullest one is often healthy, and must not be blamed.
@@ -84,12 +89,9 @@ public final class StepMessages {
         return "Nothing is packed (" + details + "). Producer state can fill the heap";
     }
 
-    /**
-     * Returns the phrase that opens each warning: the percentage of its limit that producer state
-     * has reached.
-     */
-    public static String gauge(long percent) {
-        return "producer state is at " + percent + " % of its limit";
+    /** Returns a phrase that says how close producer state is to its limit, and where. */
+    public static String gauge(Gauge gauge) {
+        return "at " + gauge.percent() + " % of its " + (gauge.isOfDisk() ? "disk" : "heap") + " limit";
     }
 
     /**

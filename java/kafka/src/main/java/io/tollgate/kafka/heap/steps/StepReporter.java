@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.steps;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
+import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.state.Planner;
@@ -163,29 +164,28 @@ public final class StepReporter {
     }
 
     /**
-     * Returns the message for a step's beginning: what happens, the risk, who causes it, and the
-     * fix.
+     * Returns the message for a step's beginning: what happens, the risk, the gauge, who causes it,
+     * and the fix. The gauge is not first, because it can show 0 % at the beginning of a leak.
      */
     private String beginning(Step step, Policy policy, long usedBytes) {
         boolean isTaken = policy.allows(step.needs);
         String what = isTaken ? "Tollgate " + step.verb + "s" : policy.mode().would() + " " + step.verb;
+        Gauge now = diagnostics.gauge();
         // Refusals began at 100 %, although the state may have shrunk again by now.
-        long percent = step.number > 0 ? 100 : diagnostics.gauge().percent();
-        // The gauge leaves out unpacked entries, so it can show 0 % beside a large size.
-        String when = isTaken && (step == Step.PACK || step == Step.PACK_IDS) ? " after packing" : "";
-        String risk = isTaken ? riskOf(step, usedBytes) : "In this mode, it can fill the heap.";
+        Gauge gauge = step.number > 0 ? new Gauge(100, now.kind(), now.directory()) : now;
+        String risk = isTaken ? riskOf(step, usedBytes) : "they can fill the heap.";
         Kind cause = diagnostics.causeOf(step);
-        return what + " " + step.whom + ": " + StepMessages.gauge(percent) + when + ". " + risk + " "
+        return what + " " + step.whom + ": " + risk + " Producer state is " + StepMessages.gauge(gauge) + ". "
                 + diagnostics.origin(cause) + " " + diagnostics.fix(cause) + otherFix(policy);
     }
 
     private String riskOf(Step step, long usedBytes) {
         return switch (step) {
-            case PACK -> "It took " + StepMessages.megabytes(usedBytes) + " before packing, which loses nothing.";
-            case PACK_IDS -> "That loses nothing.";
-            case EXPIRE_SENSORS -> "Only metrics of idle clients are lost.";
-            case MOVE -> "Nothing is lost, but a broker without the agent could no longer hold them.";
-            case REFUSE -> "Messages and transactions of the heaviest clients can fail.";
+            case PACK -> "their state took " + StepMessages.megabytes(usedBytes) + ", and packing loses nothing.";
+            case PACK_IDS -> "that loses nothing.";
+            case EXPIRE_SENSORS -> "only metrics of idle clients are lost.";
+            case MOVE -> "nothing is lost, but a broker without the agent could no longer hold them.";
+            case REFUSE -> "messages and transactions of the heaviest clients can fail.";
         };
     }
 
@@ -227,7 +227,7 @@ public final class StepReporter {
         String ended = active.heldBackBy == null
                 ? "Tollgate no longer " + step.verb + "s " + step.whom + ": " + counted + " in " + lasted
                 : active.heldBackBy.would() + " no longer " + step.verb + " " + step.whom + ", after " + lasted;
-        String now = ". Now " + StepMessages.gauge(diagnostics.gauge().percent());
+        String now = ". Now producer state is " + StepMessages.gauge(diagnostics.gauge());
         AgentLog.info(policy.isOn() ? ended + now : ended);
     }
 

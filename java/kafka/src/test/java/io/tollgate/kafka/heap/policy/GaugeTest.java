@@ -93,6 +93,32 @@ class GaugeTest extends Simulation {
         assertEquals(broker.transactionBytes(), broker.jmx("TransactionBytes"));
     }
 
+    /** Leaks verifications so that those of a quarter of an hour take a tenth of the limit. */
+    private void leakVerifications(long durationMs, Runnable check) {
+        double inWindow = 0.2 * BUDGET_BYTES / Limits.VERIFICATION_BYTES;
+        run(durationMs, second -> {
+            atRate(second, inWindow, () -> assertTrue(broker.verify(LEAK, newProducerId(), events)));
+            check.run();
+        });
+    }
+
+    @Test
+    void idle_verifications_leave_the_gauge_low_and_bring_no_forecast() {
+        leakVerifications(3 * HOUR, () -> {
+            assertTrue(gauge() < 15, "gauge " + gauge());
+            assertEquals(-1, broker.jmx("HeapNextStepSeconds"));
+        });
+        assertTrue(peakBytes > 1.8 * BUDGET_BYTES, "they should stay until refusals are near");
+        assertEquals(10, gauge(), 2);
+    }
+
+    @Test
+    void idle_verifications_count_in_a_mode_that_removes_none() {
+        change(settings(Map.of("producer.id.quota.mode", "observe")));
+        leakVerifications(2 * HOUR, () -> {});
+        assertEquals(80, gauge(), 2);
+    }
+
     @Test
     void transactional_ids_count_with_those_of_a_failover() {
         broker.addPartition(Coordinator.TOPIC, 3);

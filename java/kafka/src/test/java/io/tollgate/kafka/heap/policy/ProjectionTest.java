@@ -48,7 +48,7 @@ class ProjectionTest {
         Amounts current = entries.plus(Kind.TRANSACTIONAL_IDS, bytes(transactionalIds));
         Amounts afterFailover = entries.plus(Kind.TRANSACTIONAL_IDS, bytes(failoverFactor * transactionalIds));
         UsageSnapshot usage = new UsageSnapshot(current, afterFailover, bytes(index), store, 0, 1, false);
-        return new Projection(Plan.of(policy, usage), growths).refusals();
+        return new Projection(Plan.of(policy, usage), growths, Map.of()).refusals();
     }
 
     private void assertRefusalsIn(double inMs, Kind kind) {

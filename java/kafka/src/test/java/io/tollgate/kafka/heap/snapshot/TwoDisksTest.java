@@ -134,8 +134,10 @@ class TwoDisksTest extends Simulation {
         fill(healthy, 0, BUDGET / 10);
         idle(MINUTE);
         assertNull(healthy.failure);
-        assertEquals(1, lines("Tollgate cannot move producers to " + stuck.disk()).size());
-        assertEquals(1, lines("Tollgate cannot move producers to " + healthy.disk()).size());
+        assertEquals(
+                1, lines("Tollgate cannot move producers to " + stuck.disk()).size());
+        assertEquals(
+                1, lines("Tollgate cannot move producers to " + healthy.disk()).size());
 
         broker.disk.setFailing(false);
         idle(MINUTE);

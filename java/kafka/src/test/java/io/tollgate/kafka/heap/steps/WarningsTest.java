@@ -1,6 +1,7 @@
 package io.tollgate.kafka.heap.steps;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.sim.FakeLog;
@@ -20,7 +21,7 @@ class WarningsTest extends Simulation {
     private static final Map<String, String> RISKS = Map.of(
             "Tollgate packs", "loses nothing",
             "Tollgate expires", "metrics",
-            "Tollgate moves", "Nothing is lost",
+            "Tollgate moves", "nothing is lost",
             "Tollgate refuses new", "can fail",
             "Tollgate expects to refuse", "can fail",
             "Tollgate expects that", "would",
@@ -94,11 +95,11 @@ class WarningsTest extends Simulation {
     }
 
     @Test
-    void the_beginning_of_packing_explains_a_low_percentage_beside_a_large_size() {
+    void the_beginning_of_packing_opens_with_the_size_and_not_with_the_low_percentage() {
         fill(topics.get(0), 0, UNPACKED + 100);
         idle(MINUTE);
         String line = lines("Tollgate packs").get(0);
-        assertTrue(line.matches(".* at \\d+ % of its limit after packing\\. It took \\S+ MB before packing.*"), line);
+        assertTrue(line.matches("\\D+ took \\S+ MB, \\D+ is at \\d+ % of its heap limit\\..*"), line);
     }
 
     @Test
@@ -107,7 +108,7 @@ class WarningsTest extends Simulation {
         fill(topics.get(0), 0, UNPACKED / 4);
         idle(HOUR);
         String line = lines("Tollgate no longer packs").get(0);
-        assertTrue(line.matches(".* at 9\\d % of its limit"), line);
+        assertTrue(line.matches(".* at 9\\d % of its heap limit"), line);
     }
 
     @Test
@@ -118,9 +119,12 @@ class WarningsTest extends Simulation {
         assertEquals(3, lines("Tollgate has loaded").size(), lines("Tollgate has loaded")::toString);
     }
 
-    private static void assertWarns(String line, String... parts) {
-        assertTrue(line.length() <= LONGEST, line.length() + " characters: " + line);
-        assertTrue(line.matches("\\D+ is at \\d+ % of its limit.*"), line);
+    private void assertWarns(String line, String... parts) {
+        // The test's own directory has another length on each machine.
+        int length = line.replace(topics.get(0).disk(), "/var/lib/kafka").length();
+        assertTrue(length <= LONGEST, length + " characters: " + line);
+        assertTrue(line.matches(".* is at \\d+ % of its (heap|disk) limit.*"), line);
+        assertFalse(line.split("\\. ")[0].contains(" 0 % of its"), line);
         RISKS.forEach((beginning, risk) -> assertTrue(!line.startsWith(beginning) || line.contains(risk), line));
         for (String part : parts) {
             assertTrue(line.contains(part), part + " is not in: " + line);
