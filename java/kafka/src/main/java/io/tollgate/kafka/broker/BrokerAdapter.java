@@ -87,7 +87,7 @@ public interface BrokerAdapter {
 
     /**
      * Returns the one of Kafka's {@code log.dirs} that has the batch's partition, as {@link
-     * ProducerState#disk} spells it. The result is empty if this broker does not lead the partition.
+     * ProducerState#disk} spells it. It is empty if this broker does not lead the partition.
      */
     Optional<String> logDirectory(Batch batch);
 

@@ -144,7 +144,8 @@ final class TransactionGuard {
         newIds.rememberPaid(user, nowMs);
         Client client = broker.client(request);
         Requester requester = heap.requester(request, user, client, quota.source(client), true);
-        int throttleMs = heap.waitMs(requester, NewEntries.AT_COORDINATOR, nowMs);
+        NewEntries entry = heap.entryAtCoordinator();
+        int throttleMs = heap.waitMs(requester, entry, nowMs);
         if (throttleMs > 0) {
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);
         }
@@ -152,7 +153,7 @@ final class TransactionGuard {
         if (throttleMs > 0) {
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.QUOTA, throttleMs, nowMs);
         }
-        heap.admit(requester, producerId, NewEntries.AT_COORDINATOR, nowMs);
+        heap.admit(requester, producerId, entry, nowMs);
         return false;
     }
 

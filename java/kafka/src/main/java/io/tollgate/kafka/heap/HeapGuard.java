@@ -64,6 +64,11 @@ public final class HeapGuard {
         return new Requester(user, client, source, isTransactional, sensorBytes);
     }
 
+    /** Returns the entry that a new transactional producer adds, as its coordinator sees it. */
+    public NewEntries entryAtCoordinator() {
+        return refuser.entryAtCoordinator();
+    }
+
     /** Returns the log directories that take no entries now. This method allocates nothing. */
     public Set<String> blockedDirectories() {
         return refuser.blockedDirectories();

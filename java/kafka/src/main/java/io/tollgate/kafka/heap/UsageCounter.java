@@ -87,7 +87,7 @@ final class UsageCounter {
         }
     }
 
-    /** Removes the idle verifications of all logs, if the plan calls for that, and counts the rest. */
+    /** Removes the idle verifications if the plan calls for that, and counts those that stay. */
     void removeIdleVerifications(Plan plan) {
         IdleVerifications.remove(plan, logs.open(), jvm.wallMs());
         usage.setIdleVerifications(IdleVerifications.count(plan.policy(), logs.open(), jvm.wallMs()));

@@ -88,7 +88,7 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
         return isBudgetOn() ? number("HeapLimitPercent") : null;
     }
 
-    /** Returns what the gauge measures: "heap" or "disk". It is null if the gauge is missing or 0. */
+    /** Returns what the gauge measures: "heap" or "disk". Null if the gauge is missing or 0. */
     String limitOf() {
         Long percent = limitPercent();
         if (percent == null || percent == 0) {

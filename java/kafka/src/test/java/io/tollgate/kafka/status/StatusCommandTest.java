@@ -137,7 +137,8 @@ class StatusCommandTest {
         String near = node(2, 3, Map.of("", bean("HeapLimitPercent=96 PartsOffNames=engine")));
         assertEquals(
                 "WARNING: " + near
-                        + " (node 2): watches; at 96 % of its limit in the heap; off: engine. Nodes that are ok: 1 of 2",
+                        + " (node 2): watches; at 96 % of its limit in the heap; off: engine."
+                        + " Nodes that are ok: 1 of 2",
                 Run.status(calm, near).output().lines().findFirst().orElseThrow());
         assertTrue(Run.status(calm).output().startsWith("OK: "));
     }

@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Moves packed entries into their logs' {@link EntryStore}s when they exceed their limit in the
@@ -33,6 +34,9 @@ public final class Mover {
 
     /** The bytes below which a log's entries stay, because their index would take as much heap. */
     private static final long MIN_BYTES = 1_024;
+
+    /** No client writes to this log, which may have a directory of its own. */
+    private static final String METADATA_TOPIC = "__cluster_metadata";
 
     private final Jvm jvm;
     private final Planner planner;
@@ -154,7 +158,12 @@ public final class Mover {
     }
 
     private void publishState() {
-        if (usage.setStore(stockLimit.isExceeded(), files.blockedDirectories())) {
+        Set<String> blocked = files.blockedDirectories();
+        boolean areAllBlocked = !blocked.isEmpty()
+                && logs.open().stream()
+                        .filter(log -> !log.state().topic().equals(METADATA_TOPIC))
+                        .allMatch(log -> blocked.contains(log.state().disk()));
+        if (usage.setStore(stockLimit.isExceeded(), blocked, areAllBlocked)) {
             planner.renew();
         }
     }

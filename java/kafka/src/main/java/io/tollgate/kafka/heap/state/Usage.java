@@ -74,6 +74,7 @@ public final class Usage {
 
     private volatile boolean isBeyondStockLimit;
     private volatile Set<String> blockedDirectories = Set.of();
+    private volatile boolean areAllDirectoriesBlocked;
     private volatile List<DiskUse> disks = List.of();
     private volatile long idleVerifications;
 
@@ -194,16 +195,22 @@ public final class Usage {
     }
 
     /** Sets where packed entries can move to disk, and returns whether that has changed. */
-    public synchronized boolean setStore(boolean isBeyond, Set<String> blocked) {
+    public synchronized boolean setStore(boolean isBeyond, Set<String> blocked, boolean areAllBlocked) {
         boolean hasChanged = isBeyond != isBeyondStockLimit || !blocked.equals(blockedDirectories);
         isBeyondStockLimit = isBeyond;
         blockedDirectories = blocked;
+        areAllDirectoriesBlocked = areAllBlocked;
         return hasChanged;
     }
 
     /** Returns the log directories that take no entries now. */
     public Set<String> blockedDirectories() {
         return blockedDirectories;
+    }
+
+    /** Whether every partition of this broker lies in a blocked log directory. */
+    public boolean areAllDirectoriesBlocked() {
+        return areAllDirectoriesBlocked;
     }
 
     /** Sets the use of each disk whose logs have packed entries or packed files. */

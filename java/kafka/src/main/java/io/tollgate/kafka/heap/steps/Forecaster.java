@@ -100,8 +100,7 @@ public final class Forecaster {
 
     /**
      * Adds the amounts that cannot leave the heap, and those on the disks, to their histories. If
-     * the background thread is late,
-     * each sample that it has missed gets the same amounts.
+     * the background thread is late, each sample that it has missed gets the same amounts.
      */
     private void sample(UsageSnapshot usage, long nowMs) {
         long due = 1 + (nowMs - nextSampleMs) / Trend.SAMPLE_MS;

@@ -50,11 +50,20 @@ public final class Refuser {
         this.charged = new ChargedPartitions(jvm.secret());
     }
 
-    /** Returns the milliseconds that a new producer must wait before it adds these entries, or 0. */
+    /** Returns the milliseconds that a new producer must wait to add these entries, or 0. */
     public long waitMs(Requester requester, NewEntries entries, long nowMs) {
         Plan plan = planner.current();
         Amounts amounts = ofEntries(requester, entries, plan).plus(Kind.SENSORS, requester.sensorBytes());
         return waitMs(requester, amounts, plan, nowMs);
+    }
+
+    /**
+     * Returns the first entry of a transactional producer, whose disk its coordinator cannot know.
+     * It counts as blocked only if all log directories of this broker are. Otherwise a leak into a
+     * blocked one is refused once its entries have brought the heap to the refusal threshold.
+     */
+    public NewEntries entryAtCoordinator() {
+        return new NewEntries(1, usage.areAllDirectoriesBlocked() ? 1 : 0);
     }
 
     /** Returns the log directories that take no entries now. This method allocates nothing. */
@@ -81,7 +90,7 @@ public final class Refuser {
         Plan plan = planner.current();
         Amounts ofId = Amounts.NONE
                 .plus(Kind.TRANSACTIONAL_IDS, idBytes)
-                .plus(Kind.PACKED, NewEntries.AT_COORDINATOR.limitedBy(plan) * usage.bytesPerEntry())
+                .plus(Kind.PACKED, entryAtCoordinator().limitedBy(plan) * usage.bytesPerEntry())
                 .plus(Kind.TRANSACTIONS, ObjectSizes.HERE.openTransaction());
         return waitMs(requester, ofId.plus(Kind.SENSORS, requester.sensorBytes()), plan, nowMs);
     }

@@ -96,9 +96,18 @@ class TwoDisksTest extends Simulation {
     }
 
     @Test
-    void a_coordinator_refuses_nobody_for_a_disk() {
+    void a_coordinator_refuses_nobody_for_one_of_its_disks() {
         block();
         floodTheHealthyDisk(() -> transactThroughCoordinator(healthy));
+    }
+
+    @Test
+    void a_coordinator_refuses_a_leak_early_if_only_the_metadata_log_has_a_healthy_disk() {
+        broker.addPartition("__cluster_metadata", 1);
+        budget.events().closed(healthy.in(budget));
+        block();
+        int passed = leakUntilRefused(() -> transactThroughCoordinator(stuck));
+        assertTrue(passed < BUDGET / 4, passed + " have passed");
     }
 
     @Test
