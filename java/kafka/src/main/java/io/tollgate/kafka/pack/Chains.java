@@ -6,7 +6,9 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Predicate;
 
 /**
@@ -52,6 +54,9 @@ public final class Chains {
     }
 
     private final Path directory;
+
+    /** The files that have proved unusable, and those that need such a file as a base. */
+    private final Map<FileId, UnusableFileException> unusable = new HashMap<>();
 
     public Chains(Path directory) {
         this.directory = directory;
@@ -100,15 +105,25 @@ public final class Chains {
     private List<PackedFile> chainOf(FileId first) throws UnusableFileException {
         List<PackedFile> chain = new ArrayList<>();
         FileId next = first;
-        while (next != null) {
-            PackedFile file = openAndCheck(next);
-            chain.add(file);
-            next = file.base();
+        try {
+            while (next != null) {
+                PackedFile file = openAndCheck(next);
+                chain.add(file);
+                next = file.base();
+            }
+        } catch (UnusableFileException e) {
+            // A search through all older snapshots then reads each file only once.
+            unusable.put(next, e);
+            chain.forEach(file -> unusable.put(file.id(), e));
+            throw e;
         }
         return chain;
     }
 
     private PackedFile openAndCheck(FileId id) throws UnusableFileException {
+        if (unusable.containsKey(id)) {
+            throw unusable.get(id);
+        }
         Path displaced = Listing.displaced(directory, id);
         Path path = Files.exists(displaced) ? displaced : Listing.packed(directory, id.offset());
         try {

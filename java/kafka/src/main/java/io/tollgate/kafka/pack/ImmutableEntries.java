@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -20,6 +21,14 @@ public record ImmutableEntries(
         List<PackedEntry> unpacked, PackedEntries packed, List<List<Chunk>> stored, long storedCount) {
     public long count() {
         return unpacked.size() + packed.count() + storedCount;
+    }
+
+    /** Returns the number of entries that pass the filter. It decodes one chunk at a time. */
+    public long count(Predicate<PackedEntry> filter) {
+        long ofPacked = chunks().stream()
+                .mapToLong(chunk -> chunk.entries().stream().filter(filter).count())
+                .sum();
+        return ofPacked + unpacked.stream().filter(filter).count();
     }
 
     /** Returns the chunks of all packed entries in a new list: those on disk, then the others. */

@@ -42,8 +42,14 @@ record KafkaSnapshot(Path path, int count, Link link) {
      * @param entries the number of entries that are only in the packed file
      * @param newestMs an upper bound on the timestamps in the packed file, or {@link
      *     PackedEntry#NONE} if that file has format version 1
+     * @param isComplete whether the packed file also has the snapshot's own entries, except those
+     *     with an open transaction
      */
-    record Link(int number, int entries, long newestMs) {
+    record Link(int number, int entries, long newestMs, boolean isComplete) {
+        /** The version of a link to a complete file. Any other link has -1 in that place. */
+        private static final short COMPLETE = 2;
+
+        private static final int VERSION_IN_ENTRY = 8;
         private static final int NUMBER_IN_ENTRY = 10;
         private static final int NEWEST_IN_ENTRY = 14;
         private static final int ENTRIES_IN_ENTRY = 22;
@@ -54,7 +60,8 @@ record KafkaSnapshot(Path path, int count, Link link) {
         }
 
         private PackedEntry asEntry() {
-            return new PackedEntry(NONE, (short) NONE, NONE, 0, NONE, new long[] {number, newestMs, entries, 0});
+            short version = isComplete ? COMPLETE : NONE;
+            return new PackedEntry(NONE, version, NONE, 0, NONE, new long[] {number, newestMs, entries, 0});
         }
 
         /**
@@ -65,7 +72,10 @@ record KafkaSnapshot(Path path, int count, Link link) {
                 return null;
             }
             return new Link(
-                    entry.getInt(NUMBER_IN_ENTRY), entry.getInt(ENTRIES_IN_ENTRY), entry.getLong(NEWEST_IN_ENTRY));
+                    entry.getInt(NUMBER_IN_ENTRY),
+                    entry.getInt(ENTRIES_IN_ENTRY),
+                    entry.getLong(NEWEST_IN_ENTRY),
+                    entry.getShort(VERSION_IN_ENTRY) == COMPLETE);
         }
     }
 

@@ -72,6 +72,11 @@ public record PackedEntry(
         return transactionOffset != NONE;
     }
 
+    /** Returns a copy in which no transaction is open. */
+    public PackedEntry withoutTransaction() {
+        return new PackedEntry(producerId, epoch, coordinatorEpoch, lastTimeMs, NONE, batches);
+    }
+
     /**
      * Whether the producer has used transactions in this log. It has if a transaction is open, or
      * if the entry shows the traces of a marker: a coordinator epoch, or no batch at all.

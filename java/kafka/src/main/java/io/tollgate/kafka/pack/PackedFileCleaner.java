@@ -21,15 +21,20 @@ import java.util.TreeSet;
  * snapshots small, and puts the other entries into a <i>packed file</i> ({@link PackedFile}). The
  * snapshot <i>links</i> to that file, and the link has an upper bound on the file's timestamps.
  *
- * <p>Each packed file begins as a <i>full file</i>, which needs no other. A round does four things:
+ * <p>Each packed file begins as a <i>full file</i>, which needs no other. A round does this:
  *
  * <ul>
  *   <li>It deletes the files of which it knows that no snapshot needs them.
  *   <li>It empties the files whose entries have all expired.
  *   <li>It turns each older full file into a <i>delta file</i>, which has only what differs from
  *       the next newer file, its <i>base</i>.
- *   <li>It <i>trims</i> the newest full file, if most of its entries have expired. That rewrites
- *       the file without them.
+ *   <li>It keeps a <i>fallback</i>: an older snapshot that does not need the newest full file. If
+ *       that file is lost, or missing from a backup, Kafka replays the log from there. A snapshot
+ *       that needs no file will do. Otherwise one older file stays full, or becomes full again,
+ *       until retention reaches it.
+ *   <li>It <i>trims</i> a full file if most of its entries have expired. That rewrites the file
+ *       without them.
+ *   <li>It shrinks the {@link OldSnapshots}.
  * </ul>
  *
  * <p>Each step replaces one file by a rename, after the new file and its base are on the disk. So
@@ -44,6 +49,12 @@ public final class PackedFileCleaner {
     public interface Log {
         /** Returns the number of producer entries that the log has now. */
         long entries();
+
+        /** Returns the offset from which Kafka would recover the log after a crash. */
+        long storedRecoveryPoint();
+
+        /** Makes a change while Kafka can neither read, write nor delete a snapshot of the log. */
+        void whileLocked(PackedFolder.Change<?> change) throws IOException;
     }
 
     /** Grants the cleaner disk space for the files that it writes. */
@@ -54,10 +65,17 @@ public final class PackedFileCleaner {
          * @throws IOException if the disk cannot spare that space now
          */
         Closeable claim(Path directory, long bytes) throws IOException;
+
+        /**
+         * Whether the disk can spare a second full file for long.
+         *
+         * @param newBytes the size of that file, or 0 if it exists already
+         */
+        boolean hasRoomForFallback(long newBytes);
     }
 
     /**
-     * The threshold for trimming: the newest full file must have more than twice as many entries as
+     * The threshold for trimming: a full file must have more than twice as many entries as
      * its log has now.
      */
     private static final int TRIM_FACTOR = 2;
@@ -73,6 +91,8 @@ public final class PackedFileCleaner {
     /** The packed files that a snapshot links to, the oldest first. */
     private final Set<FileId> linked =
             new TreeSet<>(Comparator.comparingLong(FileId::offset).thenComparingInt(FileId::number));
+    /** The split snapshots that have a file with their offset in its name. */
+    private final Map<FileId, SplitSnapshot> snapshots = new HashMap<>();
     /** The packed files whose entries have all expired, according to their snapshot's link. */
     private final Set<FileId> expired = new HashSet<>();
     /** The files whose header is damaged, or in the format of a later release. */
@@ -132,7 +152,15 @@ public final class PackedFileCleaner {
         } finally {
             // These two steps free disk space, so they also run if the merge has found too little.
             deleteUnneeded();
+            shrinkFilesAndSnapshots();
+        }
+    }
+
+    private void shrinkFilesAndSnapshots() throws IOException {
+        try {
             shrink();
+        } finally {
+            new OldSnapshots(folder, view, log, space).shrink(linked.stream().map(snapshots::get));
         }
     }
 
@@ -146,8 +174,11 @@ public final class PackedFileCleaner {
         }
         SplitSnapshot snapshot = splitAt(Listing.offsetOf(path));
         FileId wanted = snapshot == null ? null : snapshot.fileId();
-        if (wanted != null && !snapshot.needsFile(nowMs, expirationMs)) {
-            expired.add(wanted);
+        if (wanted != null) {
+            snapshots.put(wanted, snapshot);
+            if (!snapshot.needsFile(nowMs, expirationMs)) {
+                expired.add(wanted);
+            }
         }
         try {
             PackedFile file = PackedFile.open(path);
@@ -250,36 +281,103 @@ public final class PackedFileCleaner {
     }
 
     /**
-     * Turns the full files that are synced to the disk into delta files, except the newest. Trims
-     * that one if it has far more entries than its log.
+     * Turns the full files that are synced to the disk into delta files, except the newest and the
+     * fallback's. Trims those two if they have far more entries than their log.
      */
     private void shrink() throws IOException {
-        List<PackedFile> fullFiles = new ArrayList<>();
+        List<PackedFile> full = fullFiles();
+        PackedFile fallback = fallbackAmong(full);
+        // Reading a large file takes long, so do that only if another is to rely on it.
+        if (full.size() > (fallback == null ? 1 : 2)) {
+            full = intactOnes(full);
+            fallback = fallbackAmong(full);
+        }
+        for (int i = 0; i < full.size(); i++) {
+            PackedFile file = full.get(i);
+            if (file != fallback && i + 1 < full.size()) {
+                PackedFile base = full.get(i + 1);
+                // An earlier broker process may have ended before it synced the new base.
+                FileParts.sync(base.path());
+                replace(file, base.id(), Rewrite.delta(file, base, this::isLive));
+            } else if (needsTrim(file) && isIntact(file)) {
+                replace(file, null, Rewrite.trimmed(file, this::isLive));
+            }
+        }
+        if (fallback == null && !full.isEmpty()) {
+            restoreFallback(files.get(full.get(full.size() - 1).id()));
+        }
+    }
+
+    /** Returns the full files that have entries and are synced, the oldest first. */
+    private List<PackedFile> fullFiles() throws IOException {
+        List<PackedFile> full = new ArrayList<>();
         for (FileId id : linked) {
             PackedFile file = files.get(id);
             if (!file.isSorted()) {
                 emptyIfExpired(file);
             } else if (file.isFull() && file.entries() > 0 && folder.isDurable(id)) {
-                fullFiles.add(file);
+                full.add(file);
             }
         }
-        if (fullFiles.size() == 1 && !needsTrim(fullFiles.get(0))) {
-            return;
-        }
-        PackedFile older = null;
-        for (PackedFile file : fullFiles) {
+        return full;
+    }
+
+    private static List<PackedFile> intactOnes(List<PackedFile> all) throws IOException {
+        List<PackedFile> intact = new ArrayList<>();
+        for (PackedFile file : all) {
             if (isIntact(file)) {
-                if (older != null) {
-                    // An earlier broker process may have ended before it synced the new base.
-                    FileParts.sync(file.path());
-                    replace(older, file.id(), Rewrite.delta(older, file, this::isLive));
-                }
-                older = file;
+                intact.add(file);
             }
         }
-        if (older != null && needsTrim(older)) {
-            replace(older, null, Rewrite.trimmed(older, this::isLive));
+        return intact;
+    }
+
+    /** Returns the older one of these full files that must stay full, or null. */
+    private PackedFile fallbackAmong(List<PackedFile> full) throws IOException {
+        for (int i = 0; i + 1 < full.size(); i++) {
+            if (isLoadable(snapshots.get(full.get(i).id()))) {
+                return needsFallback(full.get(full.size() - 1)) && space.hasRoomForFallback(0) ? full.get(i) : null;
+            }
         }
+        return null;
+    }
+
+    /** Makes the youngest older file full again, if the newest file has no fallback. */
+    private void restoreFallback(PackedFile newest) throws IOException {
+        PackedFile youngest = null;
+        for (FileId id : linked) {
+            if (isLoadable(snapshots.get(id))
+                    && newest.id().equals(files.get(id).base())) {
+                youngest = files.get(id);
+            }
+        }
+        if (youngest != null
+                && needsFallback(newest)
+                && space.hasRoomForFallback(youngest.bodyBytes() + newest.bodyBytes())
+                && isIntact(youngest)
+                && isIntact(newest)) {
+            replace(youngest, null, Rewrite.withBase(youngest, newest, this::isLive));
+        }
+    }
+
+    /** Whether each older snapshot that Kafka could load needs a packed file. */
+    private boolean needsFallback(PackedFile newest) throws IOException {
+        for (long offset : view.listing().snapshots().headSet(newest.id().offset())) {
+            SplitSnapshot snapshot = folder.snapshotAt(offset);
+            if (snapshot != null && !snapshot.needsFile(nowMs, expirationMs) && isLoadable(snapshot)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /**
+     * Whether Kafka could load a snapshot. It loads none up to the log's start offset, which may
+     * lie anywhere in the first segment.
+     */
+    private boolean isLoadable(SplitSnapshot snapshot) {
+        Long segment = view.listing().segments().floor(snapshot.offset());
+        return segment != null && segment > view.listing().segments().first() && snapshot.hasDeclaredSize();
     }
 
     /** Whether a full file has far more entries than its log, and a trim may remove some. */

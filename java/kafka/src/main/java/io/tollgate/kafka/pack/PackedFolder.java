@@ -37,8 +37,8 @@ public final class PackedFolder {
      */
     record View(Listing listing, long version) {}
 
-    /** A quick operation on the directory, such as a rename, that runs under the monitor. */
-    interface Change<T> {
+    /** A quick operation on the directory, such as a rename, that runs under a lock. */
+    public interface Change<T> {
         T make() throws IOException;
     }
 
@@ -72,6 +72,9 @@ public final class PackedFolder {
     private volatile boolean mayHaveFiles;
     /** The cached result of {@link #segmentsToRecover()}, or 0 before the first call. */
     private volatile int segmentsToRecover;
+
+    /** The offset of the last snapshot that was noted as lacking its packed file, or -1. */
+    private volatile long lostOffset = -1;
 
     private volatile long bytes;
     private volatile long snapshotBytes;
@@ -155,7 +158,7 @@ public final class PackedFolder {
 
     /**
      * Writes a snapshot with the entries that the {@link Selection} has chosen, and a packed file
-     * with the remaining entries, if there are any. If this method fails, it deletes the packed
+     * if it has left any out. If this method fails, it deletes the packed
      * file again.
      *
      * @param number a random number, which ties the packed file to this snapshot
@@ -181,10 +184,10 @@ public final class PackedFolder {
         PackedFileWriter out = new PackedFileWriter(file);
         try {
             try (out) {
-                selection.writeOthers(out);
+                selection.writeFile(out);
                 out.finish(id, null, syncsFile);
             }
-            KafkaSnapshot.write(snapshot, linkOf(selection, number), selection.chosen(), sync);
+            KafkaSnapshot.write(snapshot, linkOf(selection, number, true), selection.chosen(), sync);
         } catch (IOException | RuntimeException e) {
             deleteQuietly(file, e);
             throw e;
@@ -224,9 +227,29 @@ public final class PackedFolder {
         }
     }
 
-    private static Link linkOf(Selection selection, int number) {
-        return new Link(
-                number, (int) Math.min(Integer.MAX_VALUE, selection.leftOut()), Math.max(0, selection.newestMs()));
+    private static Link linkOf(Selection selection, int number, boolean hasFile) {
+        int leftOut = (int) Math.min(Integer.MAX_VALUE, selection.leftOut());
+        return new Link(number, leftOut, Math.max(0, selection.newestMs()), hasFile);
+    }
+
+    /**
+     * Writes a snapshot with the chosen entries, whose packed file finds no space. A load then
+     * misses that file, and lets Kafka replay the log from an older snapshot.
+     */
+    public synchronized void writeWithoutFile(Path snapshot, Selection selection, int number, boolean sync)
+            throws IOException {
+        KafkaSnapshot.write(snapshot, linkOf(selection, number, false), selection.chosen(), sync);
+        noteLost(Listing.offsetOf(snapshot));
+    }
+
+    /** Notes that the snapshot at this offset has no usable packed file. */
+    public void noteLost(long offset) {
+        lostOffset = offset;
+    }
+
+    /** Whether the snapshot at this offset exists, and was the last one noted as lacking its file. */
+    public boolean isLostAt(long offset) {
+        return offset == lostOffset && Files.exists(Listing.snapshot(directory.get(), offset));
     }
 
     private static void deleteQuietly(Path file, Exception cause) {
@@ -292,6 +315,7 @@ public final class PackedFolder {
         try {
             writer.writeTo(temporary);
             Files.move(temporary, snapshot, StandardCopyOption.ATOMIC_MOVE);
+            lostOffset = -1;
             FileParts.sync(snapshot.getParent());
         } catch (IOException e) {
             deleteQuietly(temporary, e);

@@ -126,7 +126,7 @@ public final class PackingSelfTest<E> {
         kafka.writeSnapshot(file, buildAll());
         requireSamples(readAsAgent(file), "Kafka writes other values into its snapshots");
 
-        KafkaSnapshot.write(file, new KafkaSnapshot.Link(1, 2, NOW_MS), samples, false);
+        KafkaSnapshot.write(file, new KafkaSnapshot.Link(1, 2, NOW_MS, true), samples, false);
         List<E> read = kafka.readSnapshot(file);
         List<PackedEntry> copies = new ArrayList<>();
         for (E entry : read) {

@@ -2,17 +2,16 @@ package io.tollgate.kafka.pack;
 
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.ToLongFunction;
-import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Chooses the producer entries for Kafka's own snapshot, which is all that a broker without the
  * agent loads. It takes all entries with an open transaction, and then those of the producers that
- * wrote last. The rest are <i>left out</i>, and are written to the <i>packed file</i> ({@link
- * PackedFile}).
+ * wrote last. The rest are <i>left out</i>. The <i>packed file</i> ({@link PackedFile}) gets all
+ * entries without an open transaction, so that the snapshot can shrink when it is old.
  *
  * <p>Among transactional entries, and among non-transactional ones, the newer entry has the higher
  * {@linkplain PackedEntry#rank rank}. The ranks of the two kinds cannot be compared, so the times
@@ -35,7 +34,9 @@ public final class Selection {
     private final ImmutableEntries entries;
     private final List<Chunk> chunks;
     private final List<PackedEntry> chosen = new ArrayList<>();
-    private final List<PackedEntry> otherUnpacked;
+
+    /** The unpacked entries without an open transaction, as they go into the packed file. */
+    private final List<Chunk> ofUnpacked;
 
     /**
      * Chooses up to {@code maxEntries} of these entries. All entries with an open transaction are
@@ -55,11 +56,11 @@ public final class Selection {
         chosen.addAll(transactional.subList(0, places));
         chosen.addAll(others.subList(0, Math.min(others.size(), capacity - places)));
 
-        long[] chosenIds =
-                chosen.stream().mapToLong(PackedEntry::producerId).sorted().toArray();
-        otherUnpacked = entries.unpacked().stream()
-                .filter(entry -> Arrays.binarySearch(chosenIds, entry.producerId()) < 0)
+        List<PackedEntry> closed = entries.unpacked().stream()
+                .filter(PackedEntry::canBePacked)
+                .map(PackedEntry::asInSnapshot)
                 .toList();
+        ofUnpacked = List.copyOf(PackedEntries.EMPTY.with(closed).blocks());
     }
 
     /**
@@ -144,11 +145,6 @@ public final class Selection {
         return chosen;
     }
 
-    /** Returns the unpacked entries that were not chosen. */
-    List<PackedEntry> otherUnpacked() {
-        return otherUnpacked;
-    }
-
     /** Returns the number of entries that were not chosen. */
     public long leftOut() {
         return entries.count() - chosen.size();
@@ -157,29 +153,24 @@ public final class Selection {
     /** Returns a high estimate of the bytes that the snapshot and its packed file take together. */
     public long bytesOnDisk() {
         long ofChunks =
-                leftOut() == 0 ? 0 : chunks.stream().mapToLong(Chunk::fileBytes).sum();
-        return SplitSnapshot.bytesFor(chosen.size() + otherUnpacked.size()) + PackedFile.HEADER_BYTES + ofChunks;
+                leftOut() == 0 ? 0 : chunksOfFile().mapToLong(Chunk::fileBytes).sum();
+        return SplitSnapshot.bytesFor(chosen.size()) + PackedFile.HEADER_BYTES + ofChunks;
     }
 
-    /** Returns an upper bound on the timestamps of the entries that {@link #writeOthers} writes. */
+    /** Returns an upper bound on the timestamps of the entries in the packed file. */
     long newestMs() {
-        LongStream ofUnpacked = otherUnpacked.stream().mapToLong(entry -> Block.forExpiry(entry.lastTimeMs()));
-        return LongStream.concat(chunks.stream().mapToLong(Chunk::newestTimeMs), ofUnpacked)
-                .max()
-                .orElse(0);
+        return chunksOfFile().mapToLong(Chunk::newestTimeMs).max().orElse(0);
     }
 
-    /**
-     * Writes the packed file, with all entries that were left out. For speed, it copies whole
-     * blocks of compressed entries, so the file may also contain chosen entries. That is harmless,
-     * because a load prefers those in Kafka's snapshot.
-     */
-    void writeOthers(PackedFileWriter out) throws IOException {
-        PackedEntries ofUnpacked = PackedEntries.EMPTY.with(
-                otherUnpacked.stream().map(PackedEntry::asInSnapshot).toList());
+    private Stream<Chunk> chunksOfFile() {
+        return Stream.concat(chunks.stream(), ofUnpacked.stream());
+    }
+
+    /** Writes the entries of the packed file. */
+    void writeFile(PackedFileWriter out) throws IOException {
         List<List<Chunk>> sources = new ArrayList<>(entries.stored());
         sources.add(List.copyOf(entries.packed().blocks()));
-        sources.add(List.copyOf(ofUnpacked.blocks()));
+        sources.add(ofUnpacked);
         SortedMerge.write(sources, out);
     }
 }

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.pack;
 
+import io.tollgate.kafka.pack.KafkaSnapshot.Link;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,10 +17,12 @@ import java.util.function.Predicate;
  * the packed file.
  *
  * <p>The link is a dummy entry at the snapshot's beginning. It has the producer ID -1 and the
- * timestamp 0, so Kafka drops it as expired. Three of its fields are used for other purposes, and
+ * timestamp 0, so Kafka drops it as expired. Four of its fields are used for other purposes, and
  * the rest are -1:
  *
  * <ul>
+ *   <li>The epoch is the link's version. Version 2 promises that the packed file also has the
+ *       snapshot's own entries, except open transactions. Version 1, stored as -1, does not.
  *   <li>The last sequence is the random number that identifies the packed file.
  *   <li>The offset delta is the number of entries that only the packed file has.
  *   <li>The last offset is an upper bound on the timestamps in the packed file.
@@ -95,14 +98,47 @@ public final class SplitSnapshot {
         return isSplit() ? snapshot.link().entries() : 0;
     }
 
-    /** Whether the log has no segment before this snapshot, so that no replay could rebuild it. */
-    public boolean beginsLocalLog() {
-        try {
-            return Listing.of(snapshot.path().getParent()).segments().lower(offset()) == null;
-        } catch (IOException e) {
-            // Kafka's recovery would answer this exception by deleting segments.
-            return false;
-        }
+    /** Returns the number of entries in both files together. */
+    public long allEntries() {
+        return entriesInSnapshot() - (isSplit() ? 1 : 0) + entriesOnlyPacked();
+    }
+
+    /** Returns the paths of the log's older snapshots after this offset, the newest first. */
+    public List<Path> olderOnesAfter(long offset) throws IOException {
+        Path directory = snapshot.path().getParent();
+        return Listing.of(directory).snapshots().headSet(offset(), false).descendingSet().stream()
+                .takeWhile(older -> older > offset)
+                .map(older -> Listing.snapshot(directory, older))
+                .toList();
+    }
+
+    /** Returns the offset at which the log's segments begin, but at most that of this snapshot. */
+    public long localStartOffset() throws IOException {
+        NavigableSet<Long> before =
+                Listing.of(snapshot.path().getParent()).segments().headSet(offset(), false);
+        return before.isEmpty() ? offset() : before.first();
+    }
+
+    /** Whether the file has the size that its header declares. That is a quick check for damage. */
+    boolean hasDeclaredSize() {
+        return snapshot.path().toFile().length() == KafkaSnapshot.bytesOf(snapshot.count());
+    }
+
+    /** Whether the snapshot may have entries that its packed file has, too. */
+    boolean canShrink() {
+        return isSplit() && snapshot.link().isComplete() && entriesInSnapshot() > 1;
+    }
+
+    /**
+     * Writes a copy that has only the link and these entries, and returns its path. It does not
+     * sync the copy.
+     */
+    Path writeShrunk(Path copy, List<PackedEntry> openTransactions) throws IOException {
+        Link link = snapshot.link();
+        int onlyPacked = (int) Math.min(Integer.MAX_VALUE, allEntries() - openTransactions.size());
+        // The copy stays as it is, so it needs no promise about its packed file.
+        KafkaSnapshot.write(copy, new Link(link.number(), onlyPacked, link.newestMs(), false), openTransactions, false);
+        return copy;
     }
 
     /** Whether the other snapshot has the same path, number of entries and link. False for null. */

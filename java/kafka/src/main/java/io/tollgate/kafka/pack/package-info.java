@@ -12,8 +12,8 @@
  *
  * <p>For a restart, the agent keeps Kafka's producer snapshots small enough for a broker without
  * the agent. {@link PackedFolder} writes such a snapshot ({@link SplitSnapshot}), and a {@link
- * PackedFile} with the entries that it leaves out. {@link PackedFileCleaner} shrinks the older
- * packed files, and {@link Chains} reads them.
+ * PackedFile} with the entries. {@link PackedFileCleaner} shrinks the older packed files and
+ * snapshots, and {@link Chains} reads them.
  *
  * <p>{@link PackingSelfTest} checks this package's assumptions on the running Kafka.
  */

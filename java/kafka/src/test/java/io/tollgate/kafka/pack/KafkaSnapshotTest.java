@@ -134,7 +134,7 @@ class KafkaSnapshotTest {
     @Test
     void for_kafka_the_link_is_an_entry_that_has_long_expired() throws IOException {
         Path file = file(new byte[0]);
-        Link link = new Link(Integer.MIN_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE);
+        Link link = new Link(Integer.MIN_VALUE, Integer.MAX_VALUE, Long.MAX_VALUE, true);
         KafkaSnapshot.write(file, link, Entries.nonTransactionalOnes(0, 2), false);
         assertEquals(link, KafkaSnapshot.open(file).link());
         assertEquals(Entries.nonTransactionalOnes(0, 2), read(file));

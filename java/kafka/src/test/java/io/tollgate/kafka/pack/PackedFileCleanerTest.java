@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.Set;
@@ -30,17 +31,22 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The packed files of a log stay small, and each of its snapshots keeps its entries. */
-class PackedFileCleanerTest implements PackedFileCleaner.Log {
+class PackedFileCleanerTest implements PackedFileCleaner.Log, PackedFileCleaner.Space {
     private static final long DAY_MS = 86_400_000;
     private static final int FLOOD = 20_000;
     private static final int IN_SNAPSHOT = 50;
 
+    /** Its monitor stands for Kafka's lock of the log. */
     private final NavigableMap<Long, List<PackedEntry>> promised = new TreeMap<>();
+
     private Random random = new Random(1);
     private volatile PackedEntries entries = PackedEntries.EMPTY;
     private long endOffset;
     private long nextId;
     private long freeBytes = Long.MAX_VALUE;
+    private boolean hasRoomForFallback = true;
+    private long recoveryPoint;
+    private PackedFolder.Change<?> beforeLock = () -> null;
     private long nowMs = Entries.NOW_MS;
     private Path directory;
     private PackedFolder folder;
@@ -56,7 +62,26 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         return entries.count();
     }
 
-    private Closeable claim(Path in, long bytes) throws IOException {
+    @Override
+    public long storedRecoveryPoint() {
+        return recoveryPoint;
+    }
+
+    @Override
+    public void whileLocked(PackedFolder.Change<?> change) throws IOException {
+        beforeLock.make();
+        synchronized (promised) {
+            change.make();
+        }
+    }
+
+    @Override
+    public boolean hasRoomForFallback(long newBytes) {
+        return hasRoomForFallback;
+    }
+
+    @Override
+    public Closeable claim(Path in, long bytes) throws IOException {
         if (bytes > freeBytes) {
             throw new IOException("no room");
         }
@@ -102,17 +127,21 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     }
 
     private void clean() throws IOException {
-        PackedFileCleaner.run(folder, this, this::claim, nowMs, DAY_MS);
+        PackedFileCleaner.run(folder, this, this, nowMs, DAY_MS);
     }
 
     private void deleteSnapshot(long offset) throws IOException {
-        Files.delete(Listing.snapshot(directory, offset));
-        promised.remove(offset);
+        synchronized (promised) {
+            Files.delete(Listing.snapshot(directory, offset));
+            promised.remove(offset);
+        }
     }
 
     private List<PackedEntry> load(long offset) throws Exception {
-        synchronized (folder) {
-            return Stored.load(Listing.snapshot(directory, offset));
+        synchronized (promised) {
+            synchronized (folder) {
+                return Stored.load(Listing.snapshot(directory, offset));
+            }
         }
     }
 
@@ -144,6 +173,148 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         assertNothingIsLost();
     }
 
+    /** Like {@link #roll}, in a log whose first segment begins at 0. */
+    private void rollSegments(int count) throws IOException {
+        for (int segment = 0; segment < count; segment++) {
+            if (endOffset == 0) {
+                Files.createFile(segment(0));
+            }
+            flood(1_000);
+            Files.createFile(segment(endOffset));
+            roll();
+        }
+    }
+
+    private Path segment(long offset) {
+        return directory.resolve(String.format(Locale.ROOT, "%020d.log", offset));
+    }
+
+    private List<Long> fullFiles() throws IOException {
+        List<Long> offsets = new ArrayList<>();
+        for (Path path : Listing.of(directory).packed()) {
+            if (PackedFile.open(path).isFull()) {
+                offsets.add(Listing.offsetOf(path));
+            }
+        }
+        return offsets.stream().sorted().toList();
+    }
+
+    private List<Long> largeSnapshots() {
+        return promised.keySet().stream()
+                .filter(offset -> Listing.snapshot(directory, offset).toFile().length() > SplitSnapshot.bytesFor(0))
+                .toList();
+    }
+
+    @Test
+    void the_oldest_file_stays_full_however_many_segments_roll() throws Exception {
+        rollSegments(5);
+        assertEquals(List.of(1_000L, 5_000L), fullFiles());
+        assertNothingIsLost();
+    }
+
+    @Test
+    void the_youngest_older_file_becomes_full_when_retention_reaches_the_fallback() throws Exception {
+        rollSegments(5);
+        Files.delete(segment(0));
+        clean();
+        assertEquals(List.of(4_000L, 5_000L), fullFiles());
+        assertNothingIsLost();
+
+        Files.delete(Listing.packed(directory, 5_000));
+        assertEquals(promised.get(4_000L), load(4_000));
+    }
+
+    @Test
+    void a_snapshot_that_needs_no_file_spares_the_second_copy() throws Exception {
+        rollSegments(1);
+        nowMs += DAY_MS / 2;
+        rollSegments(3);
+        nowMs += DAY_MS / 2;
+        clean();
+        assertEquals(PackedFile.HEADER_BYTES, Files.size(Listing.packed(directory, 1_000)));
+        assertEquals(List.of(1_000L, 4_000L), fullFiles());
+    }
+
+    @Test
+    void a_damaged_fallback_is_replaced_at_the_next_roll() throws Exception {
+        rollSegments(3);
+        byte[] bytes = Files.readAllBytes(Listing.packed(directory, 1_000));
+        bytes[bytes.length / 2] ^= 1;
+        Files.write(Listing.packed(directory, 1_000), bytes);
+        rollSegments(1);
+        assertEquals(List.of(1_000L, 3_000L, 4_000L), fullFiles());
+    }
+
+    @Test
+    void the_second_copy_makes_way_on_a_full_disk_and_comes_back() throws Exception {
+        rollSegments(3);
+        hasRoomForFallback = false;
+        clean();
+        assertEquals(List.of(3_000L), fullFiles());
+        hasRoomForFallback = true;
+        clean();
+        assertEquals(List.of(2_000L, 3_000L), fullFiles());
+        assertNothingIsLost();
+    }
+
+    @Test
+    void old_snapshots_shrink_except_those_from_which_a_broker_without_the_agent_may_start() throws Exception {
+        recoveryPoint = 2_500;
+        rollSegments(6);
+        assertEquals(List.of(2_000L, 5_000L, 6_000L), largeSnapshots());
+        recoveryPoint = 6_000;
+        clean();
+        assertEquals(List.of(5_000L, 6_000L), largeSnapshots());
+        assertEquals(2_000, folder.snapshotAt(2_000).entriesOnlyPacked());
+        assertNothingIsLost();
+    }
+
+    @Test
+    void snapshots_that_wait_for_their_sync_are_not_among_the_two_newest() throws Exception {
+        rollSegments(2);
+        for (int segment = 0; segment < 2; segment++) {
+            flood(1_000);
+            snapshot();
+        }
+        clean();
+        assertEquals(List.copyOf(promised.keySet()), largeSnapshots());
+    }
+
+    @Test
+    void a_shrunk_snapshot_keeps_its_open_transactions_and_its_file_has_the_unpacked_entries() throws Exception {
+        flood(1_000);
+        PackedEntry open =
+                new PackedEntry(nextId++, (short) 0, -1, nowMs, endOffset, new long[] {0, endOffset++, 0, nowMs});
+        List<PackedEntry> unpacked = List.of(open, batch(nextId++));
+        Selection selection = new Selection(Entries.inHeap(unpacked, entries), IN_SNAPSHOT, PackedEntry::lastTimeMs);
+        long offset = endOffset;
+        folder.write(Listing.snapshot(directory, offset), selection, 7, true);
+        List<PackedEntry> before = load(offset);
+        rollSegments(2);
+        assertEquals(List.of(open), folder.snapshotAt(offset).entries(entry -> true));
+        assertEquals(before, load(offset));
+    }
+
+    @Test
+    void a_snapshot_whose_file_may_lack_its_entries_stays_as_it_is() throws Exception {
+        rollSegments(1);
+        Path file = Listing.snapshot(directory, 1_000);
+        Link link = KafkaSnapshot.open(file).link();
+        Link ofVersion1 = new Link(link.number(), link.entries(), link.newestMs(), false);
+        KafkaSnapshot.write(file, ofVersion1, SplitSnapshot.open(file).entries(entry -> true), false);
+        rollSegments(3);
+        assertEquals(List.of(1_000L, 3_000L, 4_000L), largeSnapshots());
+    }
+
+    @Test
+    void a_snapshot_that_kafka_deletes_while_it_shrinks_does_not_come_back() throws Exception {
+        rollSegments(2);
+        beforeLock = () -> Files.deleteIfExists(Listing.snapshot(directory, 1_000));
+        rollSegments(1);
+        assertEquals(Set.of(2_000L, 3_000L), Listing.of(directory).snapshots());
+        assertFalse(Files.exists(Listing.temporary(directory)));
+    }
+
     private void expireAllBut(int newest) {
         entries = entries.without(new PackedEntries.Range(0, nextId - newest - 1), entry -> true);
     }
@@ -165,7 +336,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         }
         for (long offset : List.copyOf(promised.keySet())) {
             // Read it as a startup with a longer expiration would.
-            assertEquals(IN_SNAPSHOT, load(offset).size());
+            assertEquals(offset == 1_000 ? 0 : IN_SNAPSHOT, load(offset).size());
             deleteSnapshot(offset);
         }
         clean();
@@ -326,7 +497,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
         CRC32C checksum = new CRC32C();
         checksum.update(bytes.array(), 0, bytes.position());
         Files.write(file, bytes.putInt((int) checksum.getValue()).array());
-        Link link = new Link((int) checksum.getValue(), 100, PackedEntry.NONE);
+        Link link = new Link((int) checksum.getValue(), 100, PackedEntry.NONE, false);
         KafkaSnapshot.write(Listing.snapshot(directory, offset), link, List.of(), false);
         Files.setLastModifiedTime(file, FileTime.fromMillis(0));
         clean();
@@ -378,7 +549,7 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log {
     private void cleanUntil(AtomicBoolean isOver) {
         try {
             while (!isOver.get()) {
-                PackedFileCleaner.run(folder, this, this::claim, Entries.NOW_MS, DAY_MS);
+                PackedFileCleaner.run(folder, this, this, Entries.NOW_MS, DAY_MS);
             }
         } catch (IOException e) {
             throw new AssertionError(e);

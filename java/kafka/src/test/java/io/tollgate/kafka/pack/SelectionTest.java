@@ -63,10 +63,6 @@ class SelectionTest {
             assertEquals(
                     expected,
                     selection.chosen().stream().sorted(FIRST_TO_CHOOSE).toList());
-
-            Set<PackedEntry> others = new HashSet<>(immutable.unpacked());
-            expected.forEach(others::remove);
-            assertEquals(others, Set.copyOf(selection.otherUnpacked()));
         }
     }
 

@@ -1,6 +1,8 @@
 package io.tollgate.kafka.pack;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.snapshot.Needs;
 import java.nio.file.Files;
@@ -20,7 +22,7 @@ class StoredFilesTest {
      * name.
      */
     @ParameterizedTest
-    @ValueSource(strings = {"packed-1", "packed-2"})
+    @ValueSource(strings = {"packed-1", "packed-2", "link-2"})
     void the_oldest_snapshot_loads_with_exactly_the_promised_entries(String version) throws Exception {
         Path folder = COMPAT.resolve(version);
         Path file = Listing.snapshot(folder, Listing.of(folder).snapshots().first());
@@ -35,6 +37,12 @@ class StoredFilesTest {
                 .toList();
         assertEquals(promised, loaded);
         assertEquals(promised.stream().filter(line -> line.endsWith("packed")).count(), snapshot.entriesOnlyPacked());
+    }
+
+    @Test
+    void only_a_link_of_version_2_lets_its_snapshot_shrink() throws Exception {
+        assertFalse(SplitSnapshot.latestIn(COMPAT.resolve("packed-2")).canShrink());
+        assertTrue(SplitSnapshot.latestIn(COMPAT.resolve("link-2")).canShrink());
     }
 
     @Test

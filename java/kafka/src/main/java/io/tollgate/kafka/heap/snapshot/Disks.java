@@ -1,6 +1,8 @@
 package io.tollgate.kafka.heap.snapshot;
 
+import io.tollgate.kafka.broker.Checkpoints;
 import io.tollgate.kafka.broker.ProducerState;
+import io.tollgate.kafka.heap.snapshot.DiskSpace.Reserve;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
@@ -9,6 +11,7 @@ import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Lasting;
 import io.tollgate.kafka.pack.PackedFileCleaner;
 import io.tollgate.kafka.pack.PackedFolder;
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
@@ -50,9 +53,11 @@ public final class Disks {
 
     private final Lasting whole = new Lasting();
     private final Lasting unsaved = new Lasting();
+    private final Lasting fileless = new Lasting();
     private final Lasting unadjusted = new Lasting();
     private final Lasting unsynced = new Lasting();
     private final Lasting uncleaned = new Lasting();
+    private final Lasting uncopied = new Lasting();
     private final Lasting unmoved = new Lasting();
     private final Lasting unflagged = new Lasting();
 
@@ -198,14 +203,64 @@ public final class Disks {
         // Remove the log first, so that a change during the cleaning schedules another one.
         waiting.remove(log);
         try {
+            Cleaning cleaning = new Cleaning(log);
             PackedFileCleaner.run(
-                    log.folder(), log, space::borrow, jvm.wallMs(), log.state().expirationMs());
+                    log.folder(), cleaning, cleaning, jvm.wallMs(), log.state().expirationMs());
         } catch (IOException e) {
             reportUncleaned(log.state(), e);
         } catch (RuntimeException e) {
             faults.accept(e);
         }
         log.folder().measure();
+    }
+
+    /** What the cleaner asks about one log and its disk. */
+    private final class Cleaning implements PackedFileCleaner.Log, PackedFileCleaner.Space {
+        private final TrackedLog log;
+
+        Cleaning(TrackedLog log) {
+            this.log = log;
+        }
+
+        @Override
+        public long entries() {
+            return log.entries();
+        }
+
+        @Override
+        public long storedRecoveryPoint() {
+            return Checkpoints.recoveryPoint(log.state());
+        }
+
+        @Override
+        public void whileLocked(PackedFolder.Change<?> change) throws IOException {
+            log.changeWithLock(change);
+        }
+
+        @Override
+        public Closeable claim(Path directory, long bytes) throws IOException {
+            return space.borrow(directory, bytes);
+        }
+
+        /** A new copy needs more room than an old one, so that it is not deleted again at once. */
+        @Override
+        public boolean hasRoomForFallback(long newBytes) {
+            Path directory = log.state().directory();
+            if (log.isLoading()) {
+                // A new copy would delay the startup.
+                return newBytes == 0 && space.hasRoom(directory, 0, Reserve.ROLLS);
+            }
+            boolean hasRoom =
+                    space.hasRoom(directory, newBytes, newBytes == 0 ? Reserve.ROLLS : Reserve.ROLLS_AND_MERGES);
+            if (!hasRoom) {
+                warn(
+                        uncopied,
+                        "Tollgate cannot keep a second file of packed producers in " + directory + ", because the next"
+                                + " rolls need that space. If the newest file is lost, or a backup misses it,"
+                                + " producers may be forgotten");
+            }
+            return hasRoom;
+        }
     }
 
     /** Returns the size in bytes of the open logs' packed files, as of their latest cleaning. */
@@ -244,6 +299,14 @@ public final class Disks {
                 "Tollgate cannot write its file of packed producers beside " + snapshot + ", nor all of them into it ("
                         + cause + "). That snapshot stays empty, so Kafka rebuilds the producers from the log when it"
                         + " needs them, which takes longer");
+    }
+
+    void reportWithoutFile(Path snapshot, Exception cause) {
+        warn(
+                fileless,
+                "Tollgate cannot write its file of packed producers beside " + snapshot + " (" + cause + "). That"
+                        + " snapshot has only the open transactions and the newest producers. Until the next roll or"
+                        + " clean stop, a start rebuilds the others from the older segments, so keep those");
     }
 
     void reportUnadjusted(ProducerState state, IOException cause) {

@@ -170,12 +170,12 @@ public final class SnapshotLoads {
             return snapshot.entries(new Load(log, nowMs)::keeps);
         }
 
-        private void readPacked(Path directory, SplitSnapshot snapshot, Load load) {
+        private void readPacked(Path directory, SplitSnapshot snapshot, Load load) throws IOException {
             synchronized (log.folder()) {
                 try {
                     new Chains(directory).read(snapshot, load);
                 } catch (UnusableFileException e) {
-                    if (!planner.policy().kafka().hasRemoteTier() || !snapshot.beginsLocalLog()) {
+                    if (!planner.policy().kafka().hasRemoteTier() || snapshot.localStartOffset() < snapshot.offset()) {
                         AgentLog.warn(lossOf(log, e.file().toString(), e.getMessage())
                                 + " Kafka rebuilds them from an older snapshot and the log, as after damage to its own"
                                 + " file. Check that disk. The snapshot is that of offset " + snapshot.offset());

@@ -1,7 +1,7 @@
 package io.tollgate.kafka.heap.state;
 
+import io.tollgate.kafka.broker.Checkpoints;
 import io.tollgate.kafka.broker.EndedTransactions;
-import io.tollgate.kafka.broker.HighWatermarks;
 import io.tollgate.kafka.broker.ProducerState;
 import java.util.Collections;
 import java.util.NavigableMap;
@@ -42,7 +42,7 @@ public final class EndedInLog {
     /** Merges the oldest. The caller holds the log's lock, unless the log is still loading. */
     public void merge() {
         if (highWatermark == null) {
-            long stored = HighWatermarks.stored(state);
+            long stored = Checkpoints.highWatermark(state);
             highWatermark = () -> stored;
         }
         EndedTransactions.merge(byFirstOffset, highWatermark.getAsLong());
