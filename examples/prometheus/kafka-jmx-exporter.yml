@@ -313,7 +313,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER
-    help: "Packed entries that could not be loaded, from the remote tier or on an unsupported Kafka version."
+    help: "Packed entries that could be neither loaded nor replayed, as after the loss of their file. It errs upwards."
   - pattern: '^kafka.server<type=ProducerIds><>RemovalIdleSeconds:'
     name: tollgate_removal_idle_seconds
     type: GAUGE

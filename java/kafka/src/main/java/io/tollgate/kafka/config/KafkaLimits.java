@@ -17,7 +17,6 @@ import java.util.Set;
  * @param transactionMs for how long a transaction can stay open
  * @param requestMs for how long a broker waits for another one's answer
  * @param quotaWindowMs for how long a request counts for a client quota, at most
- * @param hasRemoteTier whether tiered storage is switched on
  */
 public record KafkaLimits(
         long cleanerBytes,
@@ -26,8 +25,7 @@ public record KafkaLimits(
         long transactionalIdMs,
         long transactionMs,
         long requestMs,
-        long quotaWindowMs,
-        boolean hasRemoteTier) {
+        long quotaWindowMs) {
     private static final String CLEANER_BYTES = "log.cleaner.dedupe.buffer.size";
     private static final String CLEANER_THREADS = "log.cleaner.threads";
     private static final String PRODUCER_ID_MS = "producer.id.expiration.ms";
@@ -93,8 +91,7 @@ public record KafkaLimits(
                 whole(text(properties, "transactional.id.expiration.ms"), 7 * 86_400_000L),
                 whole(text(properties, "transaction.max.timeout.ms"), 900_000),
                 whole(text(properties, "request.timeout.ms"), 30_000),
-                quotaWindows * whole(text(properties, "quota.window.size.seconds"), 1) * 1_000,
-                text(properties, "remote.log.storage.system.enable").equalsIgnoreCase("true"));
+                quotaWindows * whole(text(properties, "quota.window.size.seconds"), 1) * 1_000);
     }
 
     /** Kafka does not start with a value that is no number. */

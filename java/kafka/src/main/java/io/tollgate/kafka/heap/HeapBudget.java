@@ -132,8 +132,7 @@ public final class HeapBudget {
                 this::wake,
                 faults);
         snapshots = new Snapshots(jvm, planner, logs, usage, stockLimit, shares, disks, space);
-        loads = new SnapshotLoads(
-                planner, logs, usage, shares, disks, packer, mover, oldProducers, cleanerBuffer::hold);
+        loads = new SnapshotLoads(logs, usage, shares, disks, packer, mover, oldProducers, cleanerBuffer::hold);
         removal = new RemovalEstimate(planner, logs, snapshots);
         tick = new Tick(
                 jvm,

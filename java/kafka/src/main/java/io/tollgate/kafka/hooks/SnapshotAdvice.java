@@ -1,5 +1,6 @@
 package io.tollgate.kafka.hooks;
 
+import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
 import java.io.File;
 import java.io.IOException;
 import java.util.List;
@@ -18,10 +19,18 @@ import net.bytebuddy.matcher.ElementMatchers;
 final class SnapshotAdvice {
     static final String DIRECTORY = "logDir";
 
+    /** The offset up to which the manager has the log's entries. Kafka replays from there. */
+    private static final String MAP_OFFSET = "lastMapOffset";
+
+    /** The offset of its latest snapshot. Kafka takes a new one only beyond that. */
+    private static final String SNAPSHOT_OFFSET = "lastSnapOffset";
+
     private SnapshotAdvice() {}
 
     static List<AsmVisitorWrapper> on(KafkaClassFile manager) throws Unsupported {
         manager.field(DIRECTORY, "java.io.File");
+        manager.field(MAP_OFFSET, "long");
+        manager.field(SNAPSHOT_OFFSET, "long");
         return List.of(
                 FaultHandler.around(WriteAdvice.class).on(writer(manager)),
                 FaultHandler.around(LoadAdvice.class).on(manager.method("loadFromSnapshot", "(JJ)V")),
@@ -58,13 +67,21 @@ final class SnapshotAdvice {
 
     private static final class LoadAdvice {
         @Advice.OnMethodEnter(suppress = Throwable.class)
-        static void enter(@Advice.This Object manager, @Advice.Argument(1) long nowMs) {
-            SnapshotCallbacks.willLoad(manager, nowMs);
+        static void enter(
+                @Advice.This Object manager, @Advice.Argument(0) long startOffset, @Advice.Argument(1) long nowMs) {
+            SnapshotCallbacks.willLoad(manager, startOffset, nowMs);
         }
 
         @Advice.OnMethodExit(onThrowable = Throwable.class, suppress = Throwable.class)
-        static void exit() {
-            SnapshotCallbacks.hasLoaded();
+        static void exit(
+                @Advice.FieldValue(value = MAP_OFFSET, readOnly = false) long mapOffset,
+                @Advice.FieldValue(value = SNAPSHOT_OFFSET, readOnly = false) long snapshotOffset) {
+            long replayOffset = SnapshotCallbacks.hasLoaded();
+            if (replayOffset != SnapshotLoads.NO_REPLAY) {
+                mapOffset = replayOffset;
+                // Kafka then writes the loaded snapshot again if it stops there, but no older one.
+                snapshotOffset--;
+            }
         }
     }
 

@@ -10,7 +10,6 @@ import io.tollgate.kafka.pack.DamagedException;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.PackedFolder;
 import io.tollgate.kafka.pack.SplitSnapshot;
-import io.tollgate.kafka.pack.UnusableFileException;
 import java.io.File;
 import java.io.IOException;
 import java.util.List;
@@ -39,6 +38,7 @@ public final class SnapshotCallbacks {
             return entries;
         }
         try {
+            budget().loads().replayed(log);
             boolean syncsNow = sync || !InstalledAgent.features().isApplied(Feature.BACKGROUND_SYNC);
             return budget().snapshots().write(log, file.toPath(), syncsNow) ? null : entries;
         } catch (RuntimeException | LinkageError e) {
@@ -59,20 +59,22 @@ public final class SnapshotCallbacks {
     }
 
     /** Begins the current thread's search for a usable snapshot of the manager's log. */
-    public static void willLoad(Object manager, long nowMs) {
+    public static void willLoad(Object manager, long startOffset, long nowMs) {
         TrackedLog log = Managers.logOf(manager);
         if (log != null) {
-            InstalledAgent.runtime().search.set(budget().loads().begin(log, nowMs));
+            InstalledAgent.runtime().search.set(budget().loads().begin(log, startOffset, nowMs));
         }
     }
 
-    /** Ends the current thread's search for a snapshot, whether or not Kafka has loaded one. */
-    public static void hasLoaded() {
+    /**
+     * Ends the current thread's search for a snapshot, whether or not Kafka has loaded one.
+     *
+     * @return the offset from which Kafka must replay the log, or {@link SnapshotLoads#NO_REPLAY}
+     */
+    public static long hasLoaded() {
         SnapshotLoads.Search search = InstalledAgent.runtime().search.get();
         InstalledAgent.runtime().search.remove();
-        if (search != null) {
-            search.end();
-        }
+        return search == null ? SnapshotLoads.NO_REPLAY : search.end();
     }
 
     /**
@@ -88,8 +90,6 @@ public final class SnapshotCallbacks {
         try {
             List<PackedEntry> unpacked = search.read(file.toPath());
             return unpacked == null ? null : KafkaEntries.fromPacked(unpacked);
-        } catch (UnusableFileException e) {
-            throw KafkaEntries.unusableSnapshot("Tollgate cannot use " + e.file() + ", because " + e.getMessage());
         } catch (DamagedException e) {
             throw KafkaEntries.unusableSnapshot("Snapshot is corrupt: " + e.getMessage());
         } catch (RuntimeException | LinkageError e) {

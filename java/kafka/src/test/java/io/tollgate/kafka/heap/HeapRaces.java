@@ -287,7 +287,7 @@ public final class HeapRaces {
 
         void load(long offset, FakeLog into, HeapBudget budget) throws IOException {
             into.directory = log.directory;
-            SnapshotLoads.Search search = budget.loads().begin(into.in(budget), 0);
+            SnapshotLoads.Search search = budget.loads().begin(into.in(budget), 0, 0);
             assertEquals(List.of(), search.read(snapshot(offset)));
             search.end();
             into.open(budget);

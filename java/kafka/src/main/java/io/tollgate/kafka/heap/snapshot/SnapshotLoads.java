@@ -2,12 +2,11 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Limits;
-import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.snapshot.LostFiles.Loss;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.Packer;
-import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.Block;
 import io.tollgate.kafka.pack.Chains;
 import io.tollgate.kafka.pack.DamagedException;
@@ -20,7 +19,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * Loads the producer snapshots that Kafka's own code cannot load: those that are too large for the
@@ -28,15 +29,21 @@ import java.util.concurrent.atomic.AtomicLong;
  * snapshot has some entries in Kafka's file, and the others in a <i>packed file</i> of the agent.
  * The caller holds the log's lock, unless the log is still loading.
  *
- * <p>If the packed file is unusable, the snapshot counts as corrupt. Kafka then deletes it, loads
- * an older one, and replays the log from there. A snapshot from the remote tier is different: it
- * never has its packed file, and nothing is there to replay. So Kafka's file is loaded alone, which
- * at least has the open transactions.
+ * <p>If the packed file is unusable, Kafka keeps its intact snapshot. The log gets the entries of
+ * the newest older snapshot that is usable, and Kafka replays it from there. Without such a
+ * snapshot, it gets the entries of Kafka's file, and Kafka replays all of it. That is also so for a
+ * snapshot from the remote tier, which never has its packed file.
+ *
+ * <p>Only the intact snapshot says which transactions are open. An older one may have a transaction
+ * whose marker the log cleaner has removed since, so that no replay would end it.
  *
  * <p>Entries are added to the log in small <i>parts</i>, so that they can move to disk during the
  * load. A full packed file is not copied: the log's store <i>adopts</i> it.
  */
 public final class SnapshotLoads {
+    /** The result of {@link Search#end} if Kafka is to go on from the snapshot that it has read. */
+    public static final long NO_REPLAY = -1;
+
     /**
      * The maximum number of Kafka's entries that are packed in one part. A larger part would need
      * too much temporary memory.
@@ -45,7 +52,6 @@ public final class SnapshotLoads {
 
     private static final int BLOCKS_IN_PART = 32;
 
-    private final Planner planner;
     private final TrackedLogs logs;
     private final Usage usage;
     private final SnapshotShares shares;
@@ -55,12 +61,7 @@ public final class SnapshotLoads {
     private final OldProducers oldProducers;
     private final Runnable afterPart;
     private final Reservations reservations;
-    private final AtomicLong lost = new AtomicLong();
-    /**
-     * The latest snapshot whose packed entries this thread has reported as lost during startup. A
-     * recovery may load one snapshot several times in a row, and the loss must count only once.
-     */
-    private final ThreadLocal<SplitSnapshot> lostAtStart = new ThreadLocal<>();
+    private final LostFiles lostFiles = new LostFiles();
 
     /**
      * Creates the JVM's one instance.
@@ -68,7 +69,6 @@ public final class SnapshotLoads {
      * @param afterPart runs each time that a part of a snapshot was added to a log
      */
     public SnapshotLoads(
-            Planner planner,
             TrackedLogs logs,
             Usage usage,
             SnapshotShares shares,
@@ -77,7 +77,6 @@ public final class SnapshotLoads {
             Mover mover,
             OldProducers oldProducers,
             Runnable afterPart) {
-        this.planner = planner;
         this.logs = logs;
         this.usage = usage;
         this.shares = shares;
@@ -91,16 +90,22 @@ public final class SnapshotLoads {
 
     /** Returns the number of packed entries that were on disk but could not be loaded. */
     public long lost() {
-        return lost.get();
+        return lostFiles.forgotten();
+    }
+
+    /** Notes that this thread has replayed what a log's load has left. Kafka now takes a snapshot. */
+    public void replayed(TrackedLog log) {
+        lostFiles.replayed(log);
     }
 
     /**
      * Begins the search for a log's latest usable snapshot.
      *
+     * @param startOffset the log's start offset
      * @param nowMs the current time. Entries that have expired are not loaded
      */
-    public Search begin(TrackedLog log, long nowMs) {
-        return new Search(log, nowMs);
+    public Search begin(TrackedLog log, long startOffset, long nowMs) {
+        return new Search(log, startOffset, nowMs);
     }
 
     /**
@@ -109,10 +114,13 @@ public final class SnapshotLoads {
      */
     public final class Search {
         private final TrackedLog log;
+        private final long startOffset;
         private final long nowMs;
+        private long replayOffset = NO_REPLAY;
 
-        private Search(TrackedLog log, long nowMs) {
+        private Search(TrackedLog log, long startOffset, long nowMs) {
             this.log = log;
+            this.startOffset = startOffset;
             this.nowMs = nowMs;
         }
 
@@ -122,7 +130,7 @@ public final class SnapshotLoads {
          *
          * @return the entries that Kafka must add itself: those with an open transaction, or all
          *     if none need packing. Null if Kafka's own code is to read the snapshot
-         * @throws DamagedException if Kafka's own file is corrupt, or a packed file is lost
+         * @throws DamagedException if Kafka's own file is corrupt
          * @throws IOException if Kafka's own file cannot be read
          */
         public List<PackedEntry> read(Path file) throws IOException {
@@ -137,7 +145,8 @@ public final class SnapshotLoads {
             if (needsFile && !disks.foundPacked()) {
                 // A replay would bring all entries back, and nothing could keep them within the
                 // heap.
-                reportForgotten(log, snapshot, "its file", "this Kafka version lacks what packing needs");
+                Loss loss = new Loss(log, snapshot, "its file", "this Kafka version lacks what packing needs", nowMs);
+                lostFiles.reportForgotten(loss, snapshot.entriesOnlyPacked());
                 return null;
             }
             if (!needsFile && reservations.reserveForKafka(log, snapshot.entriesInSnapshot())) {
@@ -146,50 +155,109 @@ public final class SnapshotLoads {
             }
             snapshot.checkSnapshot();
             logs.touch(log);
-            Load load = new Load(log, nowMs);
+            Chains chains = new Chains(file.getParent());
+            List<PackedEntry> open;
             try {
-                if (needsFile) {
-                    readPacked(file.getParent(), snapshot, load);
-                }
-                readSnapshot(snapshot, load);
-            } catch (IOException | RuntimeException | LinkageError e) {
-                load.discard();
-                throw e;
+                open = load(snapshot, needsFile ? chains : null, entry -> true);
+            } catch (UnusableFileException e) {
+                open = loadInPlaceOf(new Loss(log, snapshot, e.file().toString(), e.getMessage(), nowMs), chains);
             }
             long newlyPacked = needsFile ? 0 : log.size().packedEntries();
             packer.report(usage.all() + newlyPacked * Limits.ENTRY_BYTES, newlyPacked);
             if (!log.isLoading()) {
                 oldProducers.loaded(log);
             }
-            return load.open;
+            return open;
         }
 
         /** Returns a snapshot's entries that have not expired, in place of Kafka's reader. */
         private List<PackedEntry> readUnpacked(SplitSnapshot snapshot) throws IOException {
             snapshot.checkSnapshot();
-            return snapshot.entries(new Load(log, nowMs)::keeps);
+            return snapshot.entries(new Load(log, nowMs, entry -> true)::keeps);
         }
 
-        private void readPacked(Path directory, SplitSnapshot snapshot, Load load) throws IOException {
-            synchronized (log.folder()) {
-                try {
-                    new Chains(directory).read(snapshot, load);
-                } catch (UnusableFileException e) {
-                    if (!planner.policy().kafka().hasRemoteTier() || snapshot.localStartOffset() < snapshot.offset()) {
-                        AgentLog.warn(lossOf(log, e.file().toString(), e.getMessage())
-                                + " Kafka rebuilds them from an older snapshot and the log, as after damage to its own"
-                                + " file. Check that disk. The snapshot is that of offset " + snapshot.offset());
-                        throw e;
+        /**
+         * Adds a snapshot's entries to the log, and returns those with an open transaction instead.
+         * After an exception, the log has no entries.
+         *
+         * @param chains reads the packed file. Null to load Kafka's file alone
+         * @param staysOpen whether an entry keeps its open transaction
+         */
+        private List<PackedEntry> load(SplitSnapshot snapshot, Chains chains, Predicate<PackedEntry> staysOpen)
+                throws IOException {
+            Load load = new Load(log, nowMs, staysOpen);
+            try {
+                if (chains != null) {
+                    synchronized (log.folder()) {
+                        chains.read(snapshot, load);
                     }
-                    load.discard();
-                    reportForgotten(log, snapshot, e.file().toString(), e.getMessage());
+                    noteMissingIfEmpty(snapshot);
                 }
+                readSnapshot(snapshot, load);
+            } catch (IOException | RuntimeException | LinkageError e) {
+                load.discard();
+                throw e;
             }
-            // The file is lost, or was emptied while the expiration was shorter. A stock broker
-            // has loaded entries in both cases, so the log must not count as empty.
+            return load.open;
+        }
+
+        /**
+         * The file is lost, or was emptied while the expiration was shorter. A stock broker has
+         * loaded entries in both cases, so the log must not count as empty.
+         */
+        private void noteMissingIfEmpty(SplitSnapshot snapshot) {
             if (log.state().producers().size() == 0) {
                 log.state().producers().noteMissing(snapshot.newestPackedMs(nowMs));
             }
+        }
+
+        /** Loads what a replay begins with, for a snapshot whose packed file is unusable. */
+        private List<PackedEntry> loadInPlaceOf(Loss loss, Chains chains) throws IOException {
+            SplitSnapshot intact = loss.snapshot();
+            Set<Long> openOffsets = intact.entries(PackedEntry::hasOpenTransaction).stream()
+                    .map(PackedEntry::transactionOffset)
+                    .collect(Collectors.toSet());
+            for (Path file : intact.olderOnesAfter(startOffset)) {
+                SplitSnapshot older = SplitSnapshot.open(file);
+                List<PackedEntry> open = older == null ? null : loadIfUsable(older, chains, openOffsets);
+                if (open != null) {
+                    replayBefore(intact, older.offset());
+                    lostFiles.reportRebuilt(loss, older);
+                    return open;
+                }
+            }
+            long firstOffset = Math.max(startOffset, intact.localStartOffset());
+            noteMissingIfEmpty(intact);
+            // The replay opens the later transactions again, in their turn.
+            List<PackedEntry> open = load(intact, null, entry -> entry.transactionOffset() < firstOffset);
+            if (firstOffset < intact.offset()) {
+                replayBefore(intact, firstOffset);
+                lostFiles.reportAfterReplay(loss);
+            } else {
+                lostFiles.reportForgotten(loss, intact.entriesOnlyPacked());
+            }
+            return open;
+        }
+
+        /**
+         * Loads an older snapshot like {@link #load}, or returns null if that is unusable, too.
+         *
+         * @param openOffsets the first offsets of the transactions that stay open
+         */
+        private List<PackedEntry> loadIfUsable(SplitSnapshot older, Chains chains, Set<Long> openOffsets)
+                throws IOException {
+            try {
+                older.checkSnapshot();
+                boolean needsFile = older.needsFile(nowMs, log.state().expirationMs());
+                return load(older, needsFile ? chains : null, entry -> openOffsets.contains(entry.transactionOffset()));
+            } catch (DamagedException e) {
+                return null;
+            }
+        }
+
+        private void replayBefore(SplitSnapshot intact, long offset) {
+            replayOffset = offset;
+            log.folder().noteLost(intact.offset());
         }
 
         /** Whether the log's store has failed. That is no damage of the snapshot. */
@@ -200,9 +268,12 @@ public final class SnapshotLoads {
         /**
          * Ends the search, and releases its reserved heap. Call it when Kafka has loaded a
          * snapshot, or found none.
+         *
+         * @return the offset from which Kafka must replay the log, or {@link #NO_REPLAY}
          */
-        public void end() {
+        public long end() {
             reservations.release(log);
+            return replayOffset;
         }
     }
 
@@ -216,31 +287,12 @@ public final class SnapshotLoads {
         load.flush();
     }
 
-    private static String lossOf(TrackedLog log, String file, String why) {
-        return "Tollgate has lost packed producers of " + log.state().topic() + "-"
-                + log.state().partition() + ": it cannot use " + file + ", because " + why + ".";
-    }
-
-    /** Reports that Kafka's own file is loaded alone, as after a rollback. */
-    private void reportForgotten(TrackedLog log, SplitSnapshot snapshot, String file, String why) {
-        if (!log.isOpen()) {
-            if (snapshot.isSameAs(lostAtStart.get())) {
-                return;
-            }
-            lostAtStart.set(snapshot);
-        }
-        lost.addAndGet(snapshot.entriesOnlyPacked());
-        AgentLog.warn(lossOf(log, file, why)
-                + " Kafka's own snapshot has the open transactions and the newest producers,"
-                + " and " + snapshot.entriesOnlyPacked() + " other entries are forgotten. If one of those producers"
-                + " sends a batch again, it may be stored twice. The snapshot is that of offset " + snapshot.offset());
-    }
-
     /** Collects the entries of a snapshot, and adds them to a log in parts. */
     private final class Load implements Chains.Sink {
         private final TrackedLog log;
         private final long nowMs;
         private final long expirationMs;
+        private final Predicate<PackedEntry> staysOpen;
         private final List<PackedEntry> open = new ArrayList<>();
         private final List<PackedEntry> part = new ArrayList<>();
         private final List<Block> blocks = new ArrayList<>();
@@ -250,7 +302,8 @@ public final class SnapshotLoads {
          */
         private final List<Long> hidden = new ArrayList<>();
 
-        Load(TrackedLog log, long nowMs) {
+        Load(TrackedLog log, long nowMs, Predicate<PackedEntry> staysOpen) {
+            this.staysOpen = staysOpen;
             this.log = log;
             this.nowMs = nowMs;
             this.expirationMs = log.state().expirationMs();
@@ -290,7 +343,9 @@ public final class SnapshotLoads {
         }
 
         @Override
-        public void add(PackedEntry entry) {
+        public void add(PackedEntry given) {
+            PackedEntry entry =
+                    given.hasOpenTransaction() && !staysOpen.test(given) ? given.withoutTransaction() : given;
             if (entry.hasOpenTransaction()) {
                 open.add(entry);
             } else if (entry.isTombstone() || !keeps(entry)) {

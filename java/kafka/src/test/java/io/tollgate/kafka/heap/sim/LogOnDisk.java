@@ -38,7 +38,7 @@ public final class LogOnDisk {
         log.loadAgain(budget);
         log.beforeUnpacking = same -> budget.events().willUnpack(log.in(budget));
         budget.events().willLoad(log.directory);
-        SnapshotLoads.Search search = budget.loads().begin(log.in(budget), 0);
+        SnapshotLoads.Search search = budget.loads().begin(log.in(budget), 0, 0);
         if (Files.exists(snapshot)) {
             List<PackedEntry> forKafka = search.read(snapshot);
             if (forKafka == null) {

@@ -45,7 +45,7 @@ class ParallelLoadsTest {
     }
 
     private Search leftToKafka(LogOnDisk disk) throws IOException {
-        Search search = budget.loads().begin(disk.log.in(budget), 0);
+        Search search = budget.loads().begin(disk.log.in(budget), 0, 0);
         assertNull(search.read(disk.snapshot));
         return search;
     }

@@ -79,13 +79,16 @@ class SnapshotsTest {
                 .toList();
     }
 
-    /** A start must leave the log empty, and make Kafka discard the snapshot. */
-    private void assertDiscarded(String why) {
-        assertThrows(DamagedException.class, () -> start("enforce"));
-        assertEquals(0, disk.log.entries());
-        assertEquals(0, budget.loads().lost());
+    /** Without a segment to replay, a start must keep what Kafka's file has, and count the rest. */
+    private void assertForgotten(String why) throws IOException {
+        long inSnapshot = disk.entriesInSnapshot();
+        start("enforce");
+        assertEquals(inSnapshot, disk.log.entries());
+        assertEquals(1, disk.log.openTransactions());
+        assertEquals(ENTRIES - inSnapshot, budget.loads().lost());
         assertEquals(1, losses().size());
         assertTrue(losses().get(0).contains(why), losses().get(0));
+        assertFalse(losses().get(0).contains("rebuilds"), losses().get(0));
     }
 
     @Test
@@ -143,60 +146,35 @@ class SnapshotsTest {
         disk.roll();
         disk.log.clear();
         synchronized (disk.log) {
-            budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot);
+            budget.loads().begin(disk.log.in(budget), 0, 0).read(disk.snapshot);
         }
         assertEquals(ENTRIES, disk.log.entries());
     }
 
     @Test
-    void a_missing_file_makes_its_snapshot_corrupt() throws IOException {
+    void a_missing_file_costs_only_its_own_entries() throws IOException {
         writeSplit();
         Files.delete(disk.packedFile);
-        assertDiscarded("because it is missing");
+        assertForgotten("because it is missing");
     }
 
     @Test
-    void a_snapshot_from_the_remote_tier_keeps_what_kafkas_file_has() throws IOException {
-        writeSplit();
-        long inSnapshot = disk.entriesInSnapshot();
-        Files.delete(disk.packedFile);
-        startWithRemoteTier();
-        assertEquals(inSnapshot, disk.log.entries());
-        assertTrue(disk.log.has(OPEN_ID));
-        assertEquals(ENTRIES - inSnapshot, budget.loads().lost());
-    }
-
-    @Test
-    void a_tiered_log_replays_its_local_segments_for_a_missing_file() throws IOException {
-        writeSplit();
-        Files.delete(disk.packedFile);
-        Files.createFile(disk.snapshot.resolveSibling("00000000000000500000.log"));
-        assertThrows(DamagedException.class, this::startWithRemoteTier);
-    }
-
-    private void startWithRemoteTier() throws IOException {
-        budget = new FakeMachine().budget();
-        budget.configure(Simulation.settings(Map.of("remote.log.storage.system.enable", "true")));
-        disk.load(budget);
-    }
-
-    @Test
-    void a_damaged_file_makes_its_snapshot_corrupt() throws IOException {
+    void a_damaged_file_is_not_used() throws IOException {
         writeSplit();
         byte[] bytes = Files.readAllBytes(disk.packedFile);
         bytes[bytes.length / 2] ^= 1;
         Files.write(disk.packedFile, bytes);
-        assertDiscarded("because its checksum is wrong");
+        assertForgotten("because its checksum is wrong");
     }
 
     @Test
-    void a_stale_file_makes_its_snapshot_corrupt() throws IOException {
+    void a_stale_file_is_not_used() throws IOException {
         writeSplit();
         byte[] stale = Files.readAllBytes(disk.packedFile);
         disk.write(0, 1);
         disk.roll();
         Files.write(disk.packedFile, stale);
-        assertDiscarded("because it belongs to another snapshot");
+        assertForgotten("because it belongs to another snapshot");
     }
 
     @ParameterizedTest
@@ -255,7 +233,7 @@ class SnapshotsTest {
         disk.roll();
         disk.log.clear();
         synchronized (disk.log) {
-            budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot);
+            budget.loads().begin(disk.log.in(budget), 0, 0).read(disk.snapshot);
         }
         assertEquals(entries, disk.log.entries(), "after a truncation");
 
@@ -289,7 +267,7 @@ class SnapshotsTest {
         disk.write(0, ENTRIES);
         assertThrows(
                 IOException.class,
-                () -> budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot));
+                () -> budget.loads().begin(disk.log.in(budget), 0, 0).read(disk.snapshot));
         Files.createDirectory(disk.snapshot);
         assertThrows(IOException.class, disk::roll);
         assertFalse(Files.exists(disk.packedFile));
@@ -320,7 +298,7 @@ class SnapshotsTest {
     @ValueSource(strings = {"", "0002" + "00000000" + "00000000"})
     void an_empty_snapshot_or_one_of_a_later_version_is_left_to_kafka(String hex) throws IOException {
         Files.write(disk.snapshot, HexFormat.of().parseHex(hex));
-        assertNull(budget.loads().begin(disk.log.in(budget), 0).read(disk.snapshot));
+        assertNull(budget.loads().begin(disk.log.in(budget), 0, 0).read(disk.snapshot));
     }
 
     @Test
@@ -334,7 +312,7 @@ class SnapshotsTest {
         disk.log.clear();
         disk.log.expirationMs = 500;
         synchronized (disk.log) {
-            budget.loads().begin(disk.log.in(budget), 1_000).read(disk.snapshot);
+            budget.loads().begin(disk.log.in(budget), 0, 1_000).read(disk.snapshot);
         }
         assertEquals(entries / 2, disk.log.entries());
         assertTrue(disk.log.producerIds().stream().allMatch(id -> id % 2 == 1));

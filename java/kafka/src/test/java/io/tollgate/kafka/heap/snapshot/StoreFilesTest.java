@@ -233,18 +233,39 @@ class StoreFilesTest {
         assertEquals(5 * ENTRIES, log.entries());
     }
 
+    /** Returns the size of the packed file that the log's next roll would write, or a little more. */
+    private long rollBytes() {
+        return (probe.space().use().get(0).reserveBytes() - MB) / 2;
+    }
+
     @Test
-    void new_entries_leave_space_for_a_second_copy_of_the_store_and_a_merge_may_use_it() {
+    void new_entries_leave_space_for_the_next_roll_and_for_a_merge() {
         disk.write(0, ENTRIES);
         long stored = log.stored();
-        machine.freeBytes = () -> MB + store().fileBytes();
+        long freeBytes = MB + 2 * rollBytes();
+        machine.freeBytes = () -> freeBytes;
         disk.write(ENTRIES, BUDGET);
         assertEquals(stored, log.stored());
 
-        machine.freeBytes = () -> MB + store().fileBytes() + 10_000;
+        long withMerge = MB + rollBytes() + store().fileBytes();
+        machine.freeBytes = () -> withMerge;
         machine.runFileTasks();
         assertEquals(1, store().runs());
         assertTrue(probe.storeFiles().isBlocked(), "a merge says nothing about new entries");
+    }
+
+    @Test
+    void a_merge_leaves_space_for_the_next_roll_with_the_entries_in_the_heap() throws IOException {
+        disk.write(0, ENTRIES);
+        int before = store().runs();
+        long freeBytes = MB + rollBytes();
+        machine.freeBytes = () -> freeBytes;
+        machine.runFileTasks();
+        assertEquals(before, store().runs());
+
+        disk.roll();
+        assertTrue(Files.size(disk.packedFile) > store().fileBytes());
+        assertTrue(Files.size(disk.packedFile) <= freeBytes - MB);
     }
 
     @Test
@@ -326,7 +347,7 @@ class StoreFilesTest {
     private FakeLog loadForRecovery() throws IOException {
         FakeLog temporary = new FakeLog("orders");
         temporary.directory = log.directory;
-        SnapshotLoads.Search search = budget.loads().begin(temporary.in(budget), 0);
+        SnapshotLoads.Search search = budget.loads().begin(temporary.in(budget), 0, 0);
         search.read(disk.snapshot);
         search.end();
         return temporary;
