@@ -124,7 +124,8 @@ public final class Snapshots {
         Stage stage = log.stage();
         log.count();
         long maxEntries = stage == Stage.LOADING ? grantInLoad(log) : grant(log);
-        if (producers.packedCount() == 0 && maxEntries >= producers.size()) {
+        boolean isLost = log.folder().isLostAt(state.endOffset());
+        if (producers.packedCount() == 0 && maxEntries >= producers.size() && !isLost) {
             return false;
         }
         if (stage == Stage.OPEN) {
@@ -169,40 +170,57 @@ public final class Snapshots {
 
     /**
      * Saves all entries of a log, with at most {@code maxEntries} in Kafka's file. If the packed
-     * file cannot be written, Kafka's file gets them all.
+     * file cannot be written, Kafka's file gets them all. If they do not fit there either, it gets
+     * only a few, unless the log is loading.
      */
     private void save(TrackedLog log, PackedFolder folder, Path file, long maxEntries, boolean sync)
             throws IOException {
+        if (folder.isLostAt(log.state().endOffset())) {
+            // Kafka has replayed the log up to a snapshot whose packed file is lost.
+            replaceLatest(log, maxEntries);
+            return;
+        }
         ImmutableEntries entries = log.state().producers().freeze();
         if (maxEntries >= entries.count()) {
             folder.writeWhole(file, entries, sync);
             return;
         }
-        Selection selection = new Selection(entries, maxEntries, log.writeTimes(jvm.wallMs()));
+        Selection selection = select(log, entries, maxEntries);
         try {
-            Closeable claim = claim(log, selection.bytesOnDisk());
+            Closeable claim = space.claimForSnapshot(log, selection.bytesOnDisk());
             try (claim) {
                 folder.write(file, selection, (int) jvm.secret(), sync);
             }
         } catch (IOException | RuntimeException failure) {
             if (log.hasFailed()) {
-                // A whole snapshot would have to read the same store.
+                // Any other snapshot would have to read the same store.
                 throw failure;
             }
-            Closeable claim = claim(log, SplitSnapshot.bytesFor(entries.count()));
-            try (claim) {
-                folder.writeWhole(file, entries, sync);
-            }
-            disks.reportWhole(file, failure);
+            saveInKafkasFile(log, folder, file, entries, failure, sync);
         }
     }
 
-    /**
-     * Reserves disk space for the files of a loading log's snapshot. At a roll or a shutdown they
-     * need no claim: they take the place of Kafka's own snapshot, which would be larger.
-     */
-    private Closeable claim(TrackedLog log, long bytes) throws IOException {
-        return log.isLoading() ? space.claimForSnapshot(log, bytes) : () -> {};
+    private void saveInKafkasFile(
+            TrackedLog log, PackedFolder folder, Path file, ImmutableEntries entries, Exception cause, boolean sync)
+            throws IOException {
+        try {
+            Closeable claim = space.claimForSnapshot(log, SplitSnapshot.bytesFor(entries.count()));
+            try (claim) {
+                folder.writeWhole(file, entries, sync);
+            }
+            disks.reportWhole(file, cause);
+        } catch (IOException e) {
+            if (log.isLoading()) {
+                throw e;
+            }
+            long maxEntries = Math.min(shares.grantInLoad(), space.maxEntriesInLoad(log));
+            folder.writeWithoutFile(file, select(log, entries, maxEntries), (int) jvm.secret(), sync);
+            disks.reportWithoutFile(file, cause);
+        }
+    }
+
+    private Selection select(TrackedLog log, ImmutableEntries entries, long maxEntries) {
+        return new Selection(entries, maxEntries, log.writeTimes(jvm.wallMs()));
     }
 
     /** Returns how many entries the snapshot of a loaded log may have. */
@@ -230,8 +248,8 @@ public final class Snapshots {
     }
 
     /**
-     * Rewrites a log's latest snapshot if it no longer suits the log's grant. Call it before Kafka
-     * closes the log.
+     * Rewrites a log's latest snapshot if it lacks its packed file, or no longer suits the log's
+     * grant. Call it before Kafka closes the log.
      *
      * <p>Kafka takes no new snapshot of a log without new writes, so the latest one may be from the
      * other side of the stock limit. If it has too few entries, a broker without the agent loses
@@ -244,38 +262,48 @@ public final class Snapshots {
             return;
         }
         log.withLock(() -> {
-            try {
-                adjustLatest(log);
-            } catch (IOException e) {
-                disks.reportUnadjusted(log.state(), e);
+            long maxEntries = grant(log);
+            if (!isLatestSuited(log, maxEntries)) {
+                replaceLatest(log, maxEntries);
             }
         });
     }
 
-    private void adjustLatest(TrackedLog log) throws IOException {
+    /** Writes the snapshot at a log's end again. If that fails, the old one stays. */
+    private void replaceLatest(TrackedLog log, long maxEntries) {
         ProducerState state = log.state();
-        long offset = state.endOffset();
-        long maxEntries = grant(log);
-        if (!log.folder().isEmptyAt(offset) && isLatestSuited(log, maxEntries)) {
-            return;
-        }
         ImmutableEntries entries = state.producers().freeze();
-        if (maxEntries >= entries.count()) {
-            // A stock broker would have needed this space too, so the file claims no headroom.
-            log.folder().replaceWithWhole(offset, entries);
-            return;
-        }
-        Selection selection = new Selection(entries, maxEntries, log.writeTimes(jvm.wallMs()));
-        Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());
-        try (claim) {
-            log.folder().replace(offset, selection, (int) jvm.secret());
+        try {
+            if (maxEntries >= entries.count()) {
+                // A stock broker would have needed this space too, so the file claims no headroom.
+                log.folder().replaceWithWhole(state.endOffset(), entries);
+                return;
+            }
+            Selection selection = select(log, entries, maxEntries);
+            Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());
+            try (claim) {
+                log.folder().replace(state.endOffset(), selection, (int) jvm.secret());
+            }
+        } catch (IOException e) {
+            disks.reportUnadjusted(state, e);
         }
     }
 
-    private boolean isLatestSuited(TrackedLog log, long maxEntries) throws IOException {
+    private boolean isLatestSuited(TrackedLog log, long maxEntries) {
         ProducerState state = log.state();
+        if (log.folder().isEmptyAt(state.endOffset()) || log.folder().isLostAt(state.endOffset())) {
+            return false;
+        }
         boolean mayBeUnsuited = log.folder().mayHaveFiles() || maxEntries < Long.MAX_VALUE;
-        SplitSnapshot snapshot = mayBeUnsuited ? log.folder().snapshotAt(state.endOffset()) : null;
+        try {
+            return !mayBeUnsuited || isSuited(log.folder().snapshotAt(state.endOffset()), state, maxEntries);
+        } catch (IOException e) {
+            disks.reportUnadjusted(state, e);
+            return true;
+        }
+    }
+
+    private boolean isSuited(SplitSnapshot snapshot, ProducerState state, long maxEntries) {
         if (snapshot == null) {
             return true;
         }

@@ -13,6 +13,7 @@ import io.tollgate.kafka.heap.sim.LogOnDisk;
 import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.pack.Entries;
+import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import io.tollgate.kafka.pack.Stored;
 import java.io.Closeable;
@@ -86,6 +87,28 @@ class DiskSpaceTest {
         assertTrue(log.entriesInSnapshot() < ENTRIES / 2);
         log.load(new FakeMachine().budget());
         assertEquals(ENTRIES, log.log.entries());
+    }
+
+    @Test
+    void a_roll_without_room_tries_no_large_file_and_the_shutdown_saves_all_entries() throws IOException {
+        LogOnDisk log = new LogOnDisk(disk, "orders");
+        log.load(budget);
+        log.log.beginTransaction(ENTRIES);
+        log.write(0, ENTRIES - 1);
+        machine.freeBytes = () -> 20_000;
+        log.roll();
+        assertFalse(Files.exists(log.packedFile));
+        assertTrue(Files.size(log.snapshot) <= DiskSpace.BLOCK_BYTES);
+        assertEquals(
+                1,
+                SplitSnapshot.open(log.snapshot)
+                        .entries(PackedEntry::hasOpenTransaction)
+                        .size());
+        assertTrue(lines.soFar().toString().contains("but only 20000 are free"), lines.soFar()::toString);
+
+        machine.freeBytes = () -> 2 * MB;
+        log.close();
+        assertEquals(ENTRIES, Stored.load(log.snapshot).size());
     }
 
     @Test
