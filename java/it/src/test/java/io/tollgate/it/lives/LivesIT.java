@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Ci
 class LivesIT {
     /** The fixed lives begin with this seed, because they then have all of {@link #COVERED}. */
-    private static final long FIRST_FIXED_SEED = 41;
+    private static final long FIRST_FIXED_SEED = 100;
 
     private static final Long SEED = Long.getLong("lives.seed");
     private static final long SECONDS = Long.getLong("lives.seconds", 600);
@@ -87,6 +87,14 @@ class LivesIT {
             "stall within the stock limit",
             "whole life within the stock limit",
             "last expiry",
+            "more runs than open files",
+            "request beside a full disk",
+            "many_rolls",
+            "shrunk snapshot",
+            "second full file",
+            "lost_file",
+            "backup",
+            "replay after a backup or a lost file",
             "Tollgate cannot write its file",
             "Tollgate has lost packed producers",
             "Tollgate moves producers to disk",

@@ -1,7 +1,9 @@
 package io.tollgate.kafka.lives;
 
+import java.nio.file.Path;
 import java.util.Map;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /** The agent, from one start of a broker to its end. Its threads run only when they are told to. */
 public interface Agent {
@@ -10,7 +12,8 @@ public interface Agent {
         boolean hasZooKeeper();
 
         /** @param secrets stands for the JVM's random numbers */
-        Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes) throws Exception;
+        Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets, ToLongFunction<Path> freeBytes)
+                throws Exception;
     }
 
     /** What the guard answers to a request. */

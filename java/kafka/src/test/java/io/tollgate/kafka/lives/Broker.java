@@ -12,14 +12,15 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
 
 /**
  * A broker and its stock twin. Both get the same events, and nothing else. After each step it
  * compares them.
  */
 final class Broker {
-    /** Kafka itself fails on this log, with the same error on both twins. The life ends there. */
-    static final class BothFail extends Exception {
+    /** The life cannot go on, mostly because Kafka itself fails on both twins. It is excused. */
+    static final class EarlyEnd extends Exception {
         private static final long serialVersionUID = 1L;
     }
 
@@ -36,6 +37,9 @@ final class Broker {
 
     final List<Partition> partitions = new ArrayList<>();
     final long heapBytes;
+    /** Whether each partition has a disk of its own. */
+    final boolean hasTwoDisks;
+
     final StockLimitModel stockLimit;
     /** Steps and log messages, for a failure. */
     final List<String> story = new ArrayList<>();
@@ -58,6 +62,11 @@ final class Broker {
     /** Of the agent's latest run. */
     private Harm harm;
 
+    /** The entries that the log of that run calls forgotten. */
+    private long forgotten;
+
+    private List<Log.Checkpoint> writtenCheckpoints = List.of();
+
     /** Whether the guarded twin's log directory has failed in this step. */
     private boolean hasFailed;
 
@@ -67,8 +76,10 @@ final class Broker {
         this.twins = twins;
         this.secrets = new Random(random.nextLong());
         this.heapBytes = heapBytes;
+        hasTwoDisks = random.nextBoolean();
         for (String name : List.of("orders-0", "events-0")) {
-            partitions.add(new Partition(name, new Clients(random, this::nowMs, hasTransactions), twins));
+            int logDir = hasTwoDisks ? partitions.size() : 0;
+            partitions.add(new Partition(name, logDir, new Clients(random, this::nowMs, hasTransactions), twins));
         }
         losses = new Losses(twins);
         stockLimit = new StockLimitModel(twins, partitions, heapBytes);
@@ -119,6 +130,7 @@ final class Broker {
     void startAgent() throws Exception {
         agent = twins.agents.start(heapBytes, this::nowMs, secrets::nextLong, twins.guardedDisk::freeBytes);
         harm = new Harm(agent, heapBytes);
+        forgotten = 0;
         agent.setStarting(true);
     }
 
@@ -167,7 +179,8 @@ final class Broker {
 
     /** Loads the logs, with the agent if one was started. */
     void load(List<Partition> order, Crash planned) throws Exception {
-        boolean hasPacked = Files.exists(twins.guardedDisk.root.resolve("tollgate.packed"));
+        boolean hasPacked =
+                partitions.stream().allMatch(one -> Files.exists(one.guardedFolder.resolveSibling("tollgate.packed")));
         Log.Opener kafka = agent != null ? twins.guardedKafka : twins.stockKafka;
         twins.guardedDisk.isLoading = true;
         List<Partition> begun = new ArrayList<>();
@@ -237,7 +250,7 @@ final class Broker {
                     .replace(twins.stockDisk.root.toString(), twins.guardedDisk.root.toString());
             if (why.equals(ofGuarded.getCause().toString())) {
                 twins.excuses.use(excuse);
-                throw new BothFail();
+                throw new EarlyEnd();
             }
         }
     }
@@ -336,6 +349,8 @@ final class Broker {
             harm.checkRefusal(ofGuard, partition.name, batch.producerId());
             return ofGuard + " by the guard";
         }
+        boolean isBesideFullDisk = twins.guardedDisk.isSound(partition.guardedFolder) && !twins.guardedDisk.isSound();
+        twins.saw("request beside a full disk", agent != null && isBesideFullDisk ? 1 : 0);
         twins.saw("request that only mode pack spares", isSparing() ? 1 : 0);
         partition.willWrite(List.of(batch));
         boolean isFetched = twins.excuses.useIf(partition.differsFor(batch.producerId()), Excuse.FETCHED_REQUEST);
@@ -382,7 +397,7 @@ final class Broker {
         // The stop may have to write a split snapshot again, for which it needs a sound disk.
         boolean isSafeToRemove = agent != null && twins.guardedDisk.isSound() && stockLimit.holdsNow();
         twins.saw("safe stop with packed entries", isSafeToRemove && agent.packedEntries() > 0 ? 1 : 0);
-        twins.saw("safe stop after the stock limit", isSafeToRemove && twins.excuses.areAllAllowed() ? 1 : 0);
+        twins.saw("safe stop after the stock limit", isSafeToRemove && stockLimit.mayHaveBeenExceeded() ? 1 : 0);
         Crash crash = act(planned, () -> {
             if (agent != null) {
                 agent.stop();
@@ -418,6 +433,7 @@ final class Broker {
      * directory
      */
     private Crash act(Crash planned, Action onGuarded) throws Exception {
+        writeCheckpoints();
         Disk disk = twins.guardedDisk;
         Crash ifItFails = planned != null ? planned : new Crash(Integer.MAX_VALUE, null);
         disk.planCrash(ifItFails.afterCalls(), true);
@@ -444,6 +460,21 @@ final class Broker {
             twins.stockDisk.changeNoMoreSegmentsThan(disk);
         }
         return ifItFails;
+    }
+
+    /** Writes the stored recovery points into Kafka's file, where the agent reads them. */
+    private void writeCheckpoints() throws IOException {
+        List<Log.Checkpoint> all =
+                partitions.stream().map(one -> one.checkpoint).toList();
+        if (!all.equals(writtenCheckpoints)) {
+            writtenCheckpoints = all;
+            String lines = partitions.stream()
+                    .map(one -> one.name.replace('-', ' ') + " " + one.checkpoint.recoveryPoint() + "\n")
+                    .collect(Collectors.joining("", "0\n2\n", ""));
+            for (Path logDir : twins.guardedDisk.logDirs) {
+                Files.writeString(logDir.resolve("recovery-point-offset-checkpoint"), lines);
+            }
+        }
     }
 
     private boolean isOffline() {
@@ -522,10 +553,18 @@ final class Broker {
      * @param changed these are compared in full, and the others only if their counts have moved
      */
     private void compare(List<Partition> changed) throws Exception {
+        if (agent != null) {
+            for (Partition one : partitions) {
+                boolean isSettled = twins.guardedDisk.hasCleaned(one.guardedFolder) && !agent.hasBackgroundWork();
+                if (changed.contains(one) || isSettled) {
+                    one.bound.check(isSettled);
+                }
+            }
+        }
+        findLosses();
         for (Partition one : changed) {
             one.compareLogs();
         }
-        findLosses();
         for (Partition one : partitions) {
             if (changed.contains(one) || one.hasMoved()) {
                 one.compareEntries(agent != null && agent.hasBackgroundWork());
@@ -541,8 +580,12 @@ final class Broker {
     private void checkStoreFiles(int runs) throws IOException {
         if (agent != null) {
             Disk disk = twins.guardedDisk;
-            disk.runs.checkFiles(
-                    runs, Partition.files(disk.root, Disk::isOfStore).size());
+            int files = 0;
+            for (Path logDir : disk.logDirs) {
+                files += Partition.files(logDir, Disk::isOfStore).size();
+            }
+            disk.runs.checkFiles(runs, files);
+            twins.saw("more runs than open files", runs > StoreSizes.maxOpenFiles() ? 1 : 0);
         }
     }
 
@@ -555,17 +598,23 @@ final class Broker {
         }
         stockLimit.setShare(agent == null ? 0 : harm.share());
         stockLimit.checkStep();
-        boolean packsUnseen = agent != null && agent.packedEntries() > 0 && !twins.excuses.areAllAllowed();
+        boolean packsUnseen = agent != null && agent.packedEntries() > 0 && !stockLimit.mayHaveBeenExceeded();
         twins.saw("packed entries within the stock limit", packsUnseen ? 1 : 0);
-        FailedDirectory.check(hasFailed, lines, twins);
-        losses.findDiscarded(lines);
+        FailedDirectory.check(hasFailed, lines, twins, stockLimit);
+        losses.findDiscarded();
+        losses.findExpired(partitions);
+        forgotten += losses.findLostFiles(lines, partitions);
+        partitions.forEach(one -> one.mustForgetNobody = false);
         if (agent != null) {
             if (agent.faults() > 0 || lines.stream().anyMatch(line -> line.startsWith("Tollgate internal error"))) {
                 throw new AssertionError("the agent has had an internal error");
             }
-            if (agent.forgotten() > 0) {
-                throw new AssertionError("the agent has forgotten " + agent.forgotten() + " entries");
+            if (agent.forgotten() != forgotten) {
+                throw new AssertionError("Forgotten is " + agent.forgotten() + ", but the log says " + forgotten);
             }
+            partitions.stream()
+                    .filter(one -> !twins.guardedDisk.isSound(one.guardedFolder))
+                    .forEach(one -> harm.noteBadDisk(one.name));
             harm.read(lines, twins.guardedDisk.isSound());
         } else if (!wasSafeToRemove) {
             partitions.forEach(one -> losses.findWithoutAgent(one, Excuse.START_WITHOUT_AGENT));

@@ -6,23 +6,29 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 
 /**
- * Counts the bytes of a nearly full {@link Disk}, in blocks. The disk always has capacity for what
+ * Counts the bytes of one nearly full log directory of a {@link Disk}, in blocks. The disk always has capacity for what
  * Kafka would need without new files of the agent. So a write of Kafka fails only because of those.
  */
 final class Capacity {
     private static final int BLOCK_BYTES = 4_096;
 
     private final Disk disk;
+    private final Path logDir;
 
     /** The agent's files at first, and those with which a roll or a stop has saved a snapshot. */
     private long allowedToAgent;
     /** For snapshots and the agent's files. */
     private long bytes;
 
-    Capacity(Disk disk, long freeBytes) throws IOException {
+    Capacity(Disk disk, Path logDir, long freeBytes) throws IOException {
+        this.logDir = logDir;
         this.disk = disk;
         allowedToAgent = usedByAgent();
         bytes = allowedToAgent + used(Disk::isSnapshot) + freeBytes;
+    }
+
+    boolean has(Path file) {
+        return file.startsWith(logDir);
     }
 
     long free() throws IOException {
@@ -48,7 +54,7 @@ final class Capacity {
     private long used(Predicate<Path> kind) throws IOException {
         long sum = 0;
         for (Path file : disk.files()) {
-            sum += kind.test(file) && !Disk.isSecondName(file) ? inBlocks(Files.size(file)) : 0;
+            sum += has(file) && kind.test(file) && !Disk.isSecondName(file) ? inBlocks(Files.size(file)) : 0;
         }
         return sum;
     }

@@ -4,7 +4,6 @@ import io.tollgate.kafka.lives.Loads.Attempt;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.CopyOption;
 import java.nio.file.Files;
@@ -25,9 +24,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
 /**
- * One of a broker's log directories. It knows which bytes are not synced, lets calls on the agent's
- * files fail, and shows what a crash just before any call would leave. Renames and deletions are
- * durable at once, as with a journal. For one thread.
+ * A broker's two log directories, each on a file system of its own. It knows which bytes are not
+ * synced, lets calls on the agent's files fail, and shows what a crash just before any call would
+ * leave. Renames and deletions are durable at once, as with a journal. For one thread.
  */
 public final class Disk {
     enum Call {
@@ -47,19 +46,16 @@ public final class Disk {
     /** @param syncedBytes of each file that has had a write since its last sync */
     record Image(Map<Path, byte[]> files, Map<Path, Long> syncedBytes) {}
 
-    private static final int NUMBER_AT = 14;
-    private static final int BASE_AT = 18;
-    private static final int LENGTH_AT = 46;
-    private static final int HEADER_BYTES = 62;
     /** These bytes hold the files of any life, beside what the agent leaves free for Kafka. */
     static final long AMPLE_BYTES = 3 << 20;
 
-    private static final Map<Path, Disk> BY_ROOT = new ConcurrentHashMap<>();
+    private static final Map<Path, Disk> BY_LOG_DIR = new ConcurrentHashMap<>();
 
     /** The attempt to load a snapshot that the current thread makes. */
     private static final ThreadLocal<Attempt> LOADING = new ThreadLocal<>();
 
     final Path root;
+    final List<Path> logDirs;
     final HarmedFiles harmed = new HarmedFiles();
     final OpenRuns runs = new OpenRuns();
     final Loads loads;
@@ -79,6 +75,10 @@ public final class Disk {
     private final Map<Path, Long> syncedBytes = new HashMap<>();
     /** Snapshots and packed files whose sync a power failure has preceded. */
     private final Set<Path> torn = new HashSet<>();
+    /** The folders in which a cleaning has begun in this step. */
+    private final Set<Path> cleaned = new HashSet<>();
+    /** The folders in which the agent has replaced a snapshot in this step. */
+    private final Set<Path> rewritten = new HashSet<>();
     /** Null without a limit. */
     private Capacity capacity;
 
@@ -97,17 +97,18 @@ public final class Disk {
     Disk(Path root, Excuses excuses) throws IOException {
         this.excuses = excuses;
         this.root = Files.createDirectories(root);
+        logDirs = List.of(root.resolve("first"), root.resolve("second"));
         loads = new Loads(root);
-        BY_ROOT.put(root, this);
+        logDirs.forEach(logDir -> BY_LOG_DIR.put(logDir, this));
     }
 
     /** Returns null for a file that is neither in a log nor the store's. */
     static Disk of(Path file) {
         Path folder = file.getParent();
         if (isScratch(file) || isOfStore(file)) {
-            return BY_ROOT.get(folder);
+            return BY_LOG_DIR.get(folder);
         }
-        return folder == null || folder.getParent() == null ? null : BY_ROOT.get(folder.getParent());
+        return folder == null || folder.getParent() == null ? null : BY_LOG_DIR.get(folder.getParent());
     }
 
     /**
@@ -178,10 +179,14 @@ public final class Disk {
         }
     }
 
-    /** Something else fills the disk. */
-    void leaveFree(long bytes) throws IOException {
-        capacity = new Capacity(this, bytes);
+    /** Something else fills the file system of the log directory with this index. */
+    void leaveFree(int logDir, long bytes) throws IOException {
+        capacity = new Capacity(this, logDirs.get(logDir), bytes);
         isNearlyFull = bytes < AMPLE_BYTES;
+    }
+
+    private boolean isLimited(Path file) {
+        return capacity != null && capacity.has(file);
     }
 
     boolean isNearlyFull() {
@@ -193,9 +198,31 @@ public final class Disk {
         return fault == null && !isNearlyFull;
     }
 
-    long freeBytes() {
+    /** Whether each write of the agent in this folder must work. */
+    boolean isSound(Path folder) {
+        return fault == null && !(isNearlyFull && isLimited(folder));
+    }
+
+    /** Whether the agent has cleaned this folder in this step, and had all the room for it. */
+    boolean hasCleaned(Path folder) {
+        return cleaned.contains(folder) && fault == null && !isLimited(folder);
+    }
+
+    /** Whether the agent has replaced a snapshot in this folder, in this step. */
+    boolean hasRewritten(Path folder) {
+        return rewritten.contains(folder);
+    }
+
+    /** Whether a packed file is damaged, or has never reached the disk. */
+    boolean isHarmed(PackedCopy file) {
+        return harmed.has(file.path(), Excuse.DAMAGED_FILE)
+                || harmed.has(file.path(), Excuse.UNSYNCED_FILE)
+                || file.isCut();
+    }
+
+    long freeBytes(Path directory) {
         try {
-            return capacity == null ? Long.MAX_VALUE : capacity.free();
+            return isLimited(directory) ? capacity.free() : Long.MAX_VALUE;
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -204,6 +231,8 @@ public final class Disk {
     void endStep() {
         loads.endStep();
         harmed.endStep();
+        cleaned.clear();
+        rewritten.clear();
         isLoading = false;
     }
 
@@ -279,7 +308,9 @@ public final class Disk {
                 Files.delete(file);
             }
         }
-        Files.createDirectories(root);
+        for (Path logDir : logDirs) {
+            Files.createDirectories(logDir);
+        }
         syncedBytes.clear();
         harmed.clear();
         torn.clear();
@@ -367,9 +398,9 @@ public final class Disk {
         if (call == Call.CREATE && isSnapshot(file)) {
             created.add(file);
         }
-        if (call == Call.CREATE && isSnapshot(file) && capacity != null) {
+        if (call == Call.CREATE && isSnapshot(file) && isLimited(file)) {
             hasMetTrouble = true;
-            if (isNearlyFull && isLoading) {
+            if (isNearlyFull) {
                 harmed.add(file, Excuse.FULL_DISK);
             }
         }
@@ -402,9 +433,8 @@ public final class Disk {
      * has another random number than the snapshot that is there now.
      */
     static boolean isStale(Path file, SnapshotCopy split) throws IOException {
-        return Files.exists(file)
-                && Files.size(file) >= HEADER_BYTES
-                && ByteBuffer.wrap(Files.readAllBytes(file)).getInt(NUMBER_AT) != split.numberOfFile();
+        PackedCopy copy = Files.exists(file) ? PackedCopy.of(file) : null;
+        return copy != null && copy.hasHeader() && copy.number() != split.numberOfFile();
     }
 
     static boolean isInSwap(Path folder) throws IOException {
@@ -412,34 +442,26 @@ public final class Disk {
                 .isEmpty();
     }
 
-    /** With the file that a load now begins, the disk has a log's entries at most twice. */
+    /** With the file that a load now begins, the disk has a log's entries at most three times. */
     private void checkCopies(Path folder) throws IOException {
         List<Path> full = new ArrayList<>();
-        for (Path file : Partition.files(folder, Disk::isPacked)) {
-            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-            if (bytes.limit() > HEADER_BYTES && bytes.getLong(BASE_AT) == -1 && !wasTorn(file)) {
-                full.add(file);
-            }
-        }
         // A damaged file stays as it is, and so does its base.
         boolean hasDamage = false;
         for (Path file : Partition.files(folder, Disk::isPacked)) {
-            hasDamage |= harmed.has(file, Excuse.DAMAGED_FILE) || wasTorn(file) && isCut(file);
+            PackedCopy copy = PackedCopy.of(file);
+            if (copy.isFull() && !wasTorn(file)) {
+                full.add(file);
+            }
+            hasDamage |= harmed.has(file, Excuse.DAMAGED_FILE) || wasTorn(file) && copy.isCut();
         }
-        boolean couldNotShrink = fault != null || isNearlyFull || hasDamage;
-        if (full.size() > 1 && !excuses.useIf(couldNotShrink, Excuse.FURTHER_COPY)) {
+        boolean couldNotShrink = !isSound(folder) || hasDamage;
+        if (full.size() > 2 && !excuses.useIf(couldNotShrink, Excuse.FURTHER_COPY)) {
             throw new AssertionError("a load begins a further full file beside " + full);
         }
     }
 
-    /** Whether a packed file is shorter than its header says. */
-    private static boolean isCut(Path file) throws IOException {
-        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-        return bytes.limit() < HEADER_BYTES || bytes.limit() < HEADER_BYTES + bytes.getLong(LENGTH_AT);
-    }
-
     void willWrite(Path file, long bytesBefore, long endPosition) throws IOException {
-        if (capacity != null) {
+        if (isLimited(file)) {
             capacity.grow(file, bytesBefore, endPosition);
         }
         if (isSegment(file)) {
@@ -457,18 +479,14 @@ public final class Disk {
         syncedBytes.remove(file);
     }
 
-    /**
-     * A crash must not cost the snapshot whose file this one replaces. PackedFile has the
-     * header.
-     */
+    /** A crash must not cost the snapshot whose file this one replaces. */
     private void checkReplacement(Path file) throws IOException {
-        ByteBuffer header = ByteBuffer.wrap(Files.readAllBytes(file));
-        boolean isPacked = header.get(0) == 'T';
-        Path base = file.resolveSibling(
-                String.format(Locale.ROOT, "%020d.tollgate", isPacked ? header.getLong(BASE_AT) : -1));
-        boolean isThatBase = Files.exists(base)
-                && Files.size(base) > BASE_AT
-                && ByteBuffer.wrap(Files.readAllBytes(base)).getInt(NUMBER_AT) == header.getInt(BASE_AT + Long.BYTES);
+        PackedCopy copy = PackedCopy.of(file);
+        boolean isPacked = copy.bytes().get(0) == 'T';
+        Path base =
+                file.resolveSibling(String.format(Locale.ROOT, "%020d.tollgate", isPacked ? copy.baseOffset() : -1));
+        PackedCopy ofBase = Files.exists(base) ? PackedCopy.of(base) : null;
+        boolean isThatBase = ofBase != null && ofBase.hasHeader() && ofBase.number() == copy.baseNumber();
         if (!isSynced(file) || isThatBase && !isSynced(base)) {
             throw new AssertionError(file + " replaces a file before it and its base are synced");
         }
@@ -524,6 +542,9 @@ public final class Disk {
             disk.before(Call.RENAME, from);
             if (isOfAgent(from) && !from.equals(to) && Files.exists(to)) {
                 disk.checkReplacement(from);
+                if (isSnapshot(to)) {
+                    disk.rewritten.add(to.getParent());
+                }
             }
         }
         Files.move(from, to, options);
@@ -545,6 +566,9 @@ public final class Disk {
 
     public static boolean deleteIfExists(Path file) throws IOException {
         Disk disk = of(file);
+        if (disk != null && file.endsWith("tollgate.tmp")) {
+            disk.cleaned.add(file.getParent());
+        }
         if (disk != null && Files.exists(file)) {
             disk.before(Call.DELETE, file);
             disk.syncedBytes.remove(file);

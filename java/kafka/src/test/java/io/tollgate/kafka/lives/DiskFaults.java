@@ -58,9 +58,10 @@ final class DiskFaults {
 
     /** It stays that full until the end of a step with a snapshot. */
     void fillDisk(long bytes) throws Exception {
-        broker.tell("full disk", bytes + " bytes are free");
-        twins.guardedDisk.leaveFree(bytes);
-        twins.stockDisk.leaveFree(bytes);
+        int logDir = broker.hasTwoDisks && dice.chance(40) ? 1 : 0;
+        broker.tell("full disk", bytes + " bytes are free in log directory " + logDir);
+        twins.guardedDisk.leaveFree(logDir, bytes);
+        twins.stockDisk.leaveFree(logDir, bytes);
     }
 
     void healDisk() {
@@ -71,6 +72,7 @@ final class DiskFaults {
 
     /** Damages Kafka's snapshot or a file of the agent. Call it while the broker is down. */
     void damage(Partition partition) throws Exception {
+        partition.mustForgetNobody = false;
         List<Path> files = Partition.files(partition.guardedFolder, Disk::isOfAgent);
         Long latest = Partition.snapshots(partition.stockFolder).pollLast();
         if (latest != null && dice.chance(25)) {

@@ -27,26 +27,14 @@ final class Excuses {
     private final Set<Excuse> ofThisLife = EnumSet.noneOf(Excuse.class);
     private final Map<Excuse, Integer> needed = new EnumMap<>(Excuse.class);
     private int lives;
-    private boolean areAllAllowed;
     private boolean areSeedsFixed;
 
     void expectFixedSeeds() {
         areSeedsFixed = true;
     }
 
-    /** Notes that a stock broker may not have survived this life. Until then, few excuses count. */
-    void allowAll() {
-        areAllAllowed = true;
-    }
-
-    boolean areAllAllowed() {
-        return areAllAllowed;
-    }
-
+    /** The caller has checked that this excuse's cause has come, and concerns what it excuses. */
     void use(Excuse excuse) {
-        if (!areAllAllowed && !Excuse.OF_KAFKA.contains(excuse)) {
-            throw new AssertionError("a stock broker would live, but the agent needs the excuse " + excuse);
-        }
         ofThisLife.add(excuse);
     }
 
@@ -62,7 +50,6 @@ final class Excuses {
         lives++;
         ofThisLife.forEach(excuse -> needed.merge(excuse, 1, Integer::sum));
         ofThisLife.clear();
-        areAllAllowed = false;
     }
 
     List<Excuse> tooCommon() {

@@ -1,7 +1,6 @@
 package io.tollgate.kafka.lives;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.List;
 import java.util.SplittableRandom;
@@ -14,7 +13,6 @@ class ExcusesTest {
     void the_usual_rates_pass_in_a_run_of_any_length() {
         SplittableRandom random = new SplittableRandom(1);
         for (int life = 0; life < 5_000; life++) {
-            excuses.allowAll();
             for (Excuse excuse : Excuse.values()) {
                 excuses.useIf(random.nextInt(100) < excuse.usualPercent, excuse);
             }
@@ -26,7 +24,6 @@ class ExcusesTest {
     @Test
     void a_rare_excuse_fails_forty_lives_if_each_fifth_needs_it() {
         for (int life = 0; life < 40; life++) {
-            excuses.allowAll();
             excuses.useIf(life % 5 == 0, Excuse.NEITHER_STARTS);
             excuses.endLife();
         }
@@ -37,7 +34,6 @@ class ExcusesTest {
     void a_common_excuse_fails_the_fixed_lives_if_a_few_more_need_it() {
         excuses.expectFixedSeeds();
         for (int life = 0; life < 40; life++) {
-            excuses.allowAll();
             excuses.useIf(life < 28, Excuse.EXPIRED);
             excuses.useIf(life < 15, Excuse.FULL_DISK);
             excuses.endLife();
@@ -46,17 +42,8 @@ class ExcusesTest {
     }
 
     @Test
-    void each_life_begins_with_only_the_excuses_of_kafka() {
-        excuses.allowAll();
-        excuses.endLife();
-        excuses.use(Excuse.NEITHER_STARTS);
-        assertThrows(AssertionError.class, () -> excuses.use(Excuse.START_WITHOUT_AGENT));
-    }
-
-    @Test
     void no_excuse_may_become_the_rule() {
         for (int life = 0; life < 300; life++) {
-            excuses.allowAll();
             List.of(Excuse.values()).forEach(excuses::use);
             excuses.endLife();
         }

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.lives;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
 
 /**
@@ -19,7 +20,7 @@ final class FailedDirectory extends Exception {
     }
 
     /** Call it after each step, with the agent's messages. It checks that the cause suffices. */
-    static void check(boolean hasFailed, List<String> lines, Twins twins) {
+    static void check(boolean hasFailed, List<String> lines, Twins twins, StockLimitModel stockLimit) {
         Disk disk = twins.guardedDisk;
         if (hasFailed != lines.stream().anyMatch(line -> line.startsWith(LINE))) {
             throw new AssertionError("the log directory has " + (hasFailed ? "" : "not ") + "failed, unlike logged");
@@ -30,11 +31,14 @@ final class FailedDirectory extends Exception {
         if (!hasFailed) {
             return;
         }
-        if (!twins.excuses.areAllAllowed()) {
+        if (!stockLimit.mayHaveBeenExceeded()) {
             throw new AssertionError("a stock broker would live, but the log directory has failed");
         }
-        if (!disk.runs.hasFailedRead && disk.isSound()) {
-            throw new AssertionError("the log directory has failed on a sound disk");
+        for (Path logDir : disk.logDirs) {
+            boolean isNamed = lines.stream().anyMatch(line -> line.startsWith(LINE + " " + logDir + ":"));
+            if (isNamed && !disk.runs.hasFailedRead && disk.isSound(logDir)) {
+                throw new AssertionError(logDir + " has failed on a sound disk");
+            }
         }
         String when = disk.isLoading ? "failed load" : "failed directory";
         twins.saw(when + (disk.runs.hasFailedRead ? " for a read" : " for a blocked store"), 1);

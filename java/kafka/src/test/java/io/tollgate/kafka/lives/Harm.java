@@ -34,6 +34,9 @@ final class Harm {
     /** Whether the disk was full or broken at any time since the latest tick began. */
     private boolean mayBeBlocked;
 
+    /** The partitions whose disks were ever full or broken in this run. */
+    private final Set<String> hadBadDisk = new HashSet<>();
+
     Harm(Agent agent, long heapBytes) {
         this.agent = agent;
         this.heapBytes = heapBytes;
@@ -84,6 +87,10 @@ final class Harm {
         hasSaidRefusing |= lines.stream().anyMatch(line -> line.startsWith("Tollgate refuses new producers"));
     }
 
+    void noteBadDisk(String partition) {
+        hadBadDisk.add(partition);
+    }
+
     void checkRefusal(Answer answer, String partition, long producerId) {
         boolean isFirst = refused.add(new Producer(partition, producerId));
         if (answer == Answer.NOT_NEXT) {
@@ -94,6 +101,10 @@ final class Harm {
             check(
                     mayBeBlocked && hasSaidBlocked || agent.pinnedBytes() >= NEARLY * share * heapBytes,
                     "refuses a request for state that could leave the heap");
+            check(
+                    hadBadDisk.contains(partition)
+                            || agent.pinnedBytes() + agent.movableBytes() >= NEARLY * share * heapBytes,
+                    "refuses a request because another disk is full");
         }
     }
 

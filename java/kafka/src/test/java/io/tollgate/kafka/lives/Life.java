@@ -25,7 +25,6 @@ final class Life {
     private static final int LEAK_WAVE = 700;
 
     private static final int SPARED_PRODUCERS = 650;
-    private static final int EMPTY_FILE_BYTES = 62;
 
     private enum Event {
         REQUESTS(8),
@@ -51,6 +50,9 @@ final class Life {
         COMPACTION(1),
         OLD_TRANSACTIONS(1),
         QUICK_ROLLS(2),
+        MANY_ROLLS(1),
+        LOST_FILE(1),
+        BACKUP(1),
         EXPIRATION(2),
         SETTINGS(2),
         STOP(3);
@@ -69,6 +71,7 @@ final class Life {
     private final Broker broker;
     private final DiskFaults faults;
     private final LogOperations logs;
+    private final FileEpisodes files;
     private final List<Event> events = new ArrayList<>();
 
     /** Whether the agent hears of stored settings in this run. */
@@ -97,6 +100,7 @@ final class Life {
         }
         faults = new DiskFaults(twins, broker, dice);
         logs = new LogOperations(twins, broker, dice, settings, faults);
+        files = new FileEpisodes(twins, broker, logs, dice, settings);
     }
 
     /** Leaves space for the requests that follow, and for a stalled high watermark. */
@@ -152,9 +156,9 @@ final class Life {
             twins.saw("failed call", twins.guardedDisk.failedCalls);
             end();
             twins.saw("adopted file", twins.guardedDisk.runs.adoptions);
-            twins.saw("whole life within the stock limit", twins.excuses.areAllAllowed() ? 0 : 1);
-        } catch (Broker.BothFail e) {
-            twins.saw("log on which Kafka itself fails", 1);
+            twins.saw("whole life within the stock limit", broker.stockLimit.mayHaveBeenExceeded() ? 0 : 1);
+        } catch (Broker.EarlyEnd e) {
+            twins.saw("early end", 1);
         } finally {
             broker.abandon();
         }
@@ -287,6 +291,9 @@ final class Life {
         if (dice.chance(settings.damages)) {
             faults.damage(logs.anyPartition());
         }
+        if (!twins.guardedDisk.isSound()) {
+            broker.partitions.forEach(one -> one.mustForgetNobody = false);
+        }
         List<Partition> order = new ArrayList<>(broker.partitions);
         Collections.shuffle(order, random);
         // With KRaft, a stored value may arrive only after the logs have loaded.
@@ -360,6 +367,9 @@ final class Life {
             case COMPACTION -> logs.compact(partition, dice.chance(50), crash);
             case OLD_TRANSACTIONS -> logs.oldTransactions(partition, crash);
             case QUICK_ROLLS -> logs.quickRolls(partition);
+            case MANY_ROLLS -> files.manyRolls(partition);
+            case LOST_FILE -> files.lostFile(partition);
+            case BACKUP -> files.backup(partition);
             case EXPIRATION -> logs.storeExpiration(partition, crash);
             case SETTINGS -> changeSettings();
             case STOP -> broker.stop(crash);
@@ -409,7 +419,7 @@ final class Life {
         broker.cleanFiles(null);
         for (Path file : Partition.files(partition.guardedFolder, Disk::isOfAgent)) {
             boolean hasSnapshot = Partition.snapshots(partition.guardedFolder).contains(Partition.offsetOf(file));
-            if (!hasSnapshot || Files.size(file) != EMPTY_FILE_BYTES) {
+            if (!hasSnapshot || Files.size(file) != PackedCopy.HEADER_BYTES) {
                 throw new AssertionError(file + " is left, with " + Files.size(file) + " bytes");
             }
         }

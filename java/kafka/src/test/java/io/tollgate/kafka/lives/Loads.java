@@ -9,10 +9,9 @@ import java.util.List;
 /**
  * Kafka's attempts to load a snapshot from one {@link Disk}, in the current step.
  *
- * <p>The agent promises that a lost file of its own does what a damaged snapshot does to a stock
- * broker. So where the guarded twin has discarded a snapshot for such a file, the stock twin finds
- * its own snapshot damaged. The twins must then agree in full. {@link Losses} checks that each such
- * loss had a cause.
+ * <p>The agent leaves a snapshot empty if a load finds no space for it. Where the guarded twin has
+ * discarded such a snapshot, the stock twin finds its own damaged. The twins must then agree in
+ * full. {@link Losses} checks that each such snapshot had a cause.
  */
 final class Loads {
     /** One attempt, with the snapshot as it was then. */

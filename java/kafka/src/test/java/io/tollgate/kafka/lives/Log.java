@@ -81,6 +81,9 @@ public interface Log {
     /** The entries in the agent's store. */
     long storedEntries() throws Exception;
 
+    /** The size of the files of the agent's store. */
+    long storeBytes() throws Exception;
+
     /** The runs of the agent's store. */
     int runs() throws Exception;
 

@@ -198,6 +198,7 @@ final class LogOperations {
             broker.step(partition, Log::flush, crash);
             return;
         }
+        partition.histories.compacted();
         List<String> outcomes = new ArrayList<>();
         broker.step(partition, log -> outcomes.add(compact(log, joins)), crash);
         partition.assertSame("compaction", outcomes.get(1), outcomes.get(0));
@@ -218,7 +219,7 @@ final class LogOperations {
     }
 
     /** A snapshot has open transactions. After a later flood, the cleaner removes their markers. */
-    void oldTransactions(Partition partition, Crash crash) throws Exception {
+    void compactMarkers(Partition partition) throws Exception {
         replicate(partition, partition.clients.fetched(20), null);
         broker.step(partition, Log::roll, null);
         letAllExpire(partition);
@@ -229,6 +230,10 @@ final class LogOperations {
         for (int round = 0; round < 3; round++) {
             compact(partition, false, null);
         }
+    }
+
+    void oldTransactions(Partition partition, Crash crash) throws Exception {
+        compactMarkers(partition);
         if (dice.chance(50)) {
             broker.stop(crash);
             faults.damage(partition);

@@ -2,23 +2,23 @@ package io.tollgate.kafka.lives;
 
 import io.tollgate.kafka.lives.Loads.Attempt;
 import java.nio.file.Path;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds out after each step which producers a rollback has lost, and which snapshots the guarded
- * twin has discarded. Each discarded snapshot needs a cause that the manual names, and a log
- * message. It excuses no entry: see {@link Loads}.
+ * Finds out after each step which producers a rollback has lost, and which packed files the guarded
+ * twin could not use. Each such file needs a cause that the manual names, and a log message. Kafka
+ * must keep its snapshot all the same.
  */
 final class Losses {
-    private static final Pattern LOST =
-            Pattern.compile("Tollgate has lost packed producers of \\S+: it cannot use (\\S+), .* offset (\\d+)");
+    private static final Pattern LOST = Pattern.compile("Tollgate has lost packed producers of (\\S+): it cannot use"
+            + " (\\S+), .*?(?:beginning at offset (\\d+).*|up to (\\d+) other.*)?"
+            + " The snapshot is that of offset (\\d+)");
     /** Each of these alone can cost a file. */
-    private static final List<Excuse> CAUSES =
-            List.of(Excuse.FAILED_READ, Excuse.DAMAGED_FILE, Excuse.ERROR_IN_SWAP, Excuse.SWAP_WITHOUT_AGENT);
+    private static final List<Excuse> CAUSES = List.of(
+            Excuse.FAILED_READ, Excuse.DAMAGED_FILE, Excuse.ERROR_IN_SWAP, Excuse.SWAP_WITHOUT_AGENT, Excuse.FULL_DISK);
 
     private final Twins twins;
 
@@ -51,28 +51,61 @@ final class Losses {
     }
 
     /** Checks the cause of each snapshot that Kafka has discarded because of the agent. */
-    void findDiscarded(List<String> lines) {
-        Disk disk = twins.guardedDisk;
-        Iterator<Matcher> messages =
-                lines.stream().map(LOST::matcher).filter(Matcher::matches).iterator();
-        for (Attempt attempt : disk.loads.all()) {
-            Path snapshot = attempt.snapshot.path();
-            if (!attempt.hasFailedForAgent()) {
-                continue;
+    void findDiscarded() {
+        for (Attempt attempt : twins.guardedDisk.loads.all()) {
+            if (attempt.hasFailedForAgent() && !attempt.snapshot.isEmpty()) {
+                throw new AssertionError("Kafka discards " + attempt.snapshot.path() + ", which is intact");
             }
-            if (attempt.snapshot.isEmpty()) {
-                checkEmpty(snapshot);
-                continue;
+            if (attempt.hasFailedForAgent()) {
+                checkEmpty(attempt.snapshot.path());
             }
-            Matcher message = messages.hasNext() ? messages.next() : null;
-            if (message == null || Long.parseLong(message.group(2)) != Partition.offsetOf(snapshot)) {
-                throw new AssertionError("Kafka discards " + snapshot + ", and the agent's log does not say why");
-            }
-            checkLost(Path.of(message.group(1)));
         }
-        if (messages.hasNext()) {
-            throw new AssertionError(
-                    "Kafka has loaded a snapshot although " + messages.next().group(1) + " is lost");
+    }
+
+    /** The agent's files may lack expired entries that Kafka's still have, or the other way round. */
+    void findExpired(List<Partition> partitions) {
+        for (Partition one : partitions) {
+            if (twins.guardedDisk.hasRewritten(one.guardedFolder)
+                    || loaded(twins.guardedDisk, one.guardedFolder).stream().anyMatch(SnapshotCopy::isSplit)) {
+                one.histories.noteExpired();
+            }
+        }
+    }
+
+    /** Checks each file that the agent reports as lost, and returns the entries that it counts. */
+    long findLostFiles(List<String> lines, List<Partition> partitions) throws Exception {
+        long forgotten = 0;
+        for (Matcher message :
+                lines.stream().map(LOST::matcher).filter(Matcher::matches).toList()) {
+            checkLost(Path.of(message.group(2)));
+            Partition partition = partitions.stream()
+                    .filter(one -> one.name.equals(message.group(1)))
+                    .findAny()
+                    .orElseThrow();
+            boolean isRebuilt = message.group(3) != null;
+            if (partition.mustForgetNobody && !isRebuilt) {
+                throw new AssertionError("one lost file has cost " + partition.name + " all its snapshots");
+            }
+            twins.saw(isRebuilt ? "replay from an older snapshot" : "lost file without a fallback", 1);
+            twins.saw("replay after a backup or a lost file", partition.mustForgetNobody ? 1 : 0);
+            long fromOffset = isRebuilt ? Long.parseLong(message.group(3)) : partition.startOffset();
+            endIfTransactionIsGone(partition, Long.parseLong(message.group(5)), fromOffset);
+            partition.replayed(fromOffset, isRebuilt);
+            long counted = message.group(4) == null ? 0 : Long.parseLong(message.group(4));
+            partition.countedAsForgotten(counted);
+            forgotten += counted;
+        }
+        return forgotten;
+    }
+
+    private void endIfTransactionIsGone(Partition partition, long snapshotOffset, long fromOffset) throws Exception {
+        for (SnapshotCopy snapshot : loaded(twins.guardedDisk, partition.guardedFolder)) {
+            Set<Long> gone = snapshot.transactionOffsets();
+            gone.removeIf(offset -> offset < fromOffset || snapshot.offset() != snapshotOffset);
+            gone.removeAll(partition.batchOffsets());
+            if (twins.excuses.useIf(!gone.isEmpty(), Excuse.TRANSACTION_WITHOUT_RECORDS)) {
+                throw new Broker.EarlyEnd();
+            }
         }
     }
 

@@ -49,8 +49,12 @@ final class OpenRuns {
         damage = null;
     }
 
+    /** Like the system, it grants no more descriptors than the process has to spare. */
     void opened(WatchedRunFile file) {
         readers.add(file);
+        if (readers.size() > StoreSizes.freeDescriptors() / 2) {
+            throw new AssertionError("the store takes " + readers.size() + " descriptors, which Kafka needs");
+        }
     }
 
     void opened(FileChannel scratch) {

@@ -2,6 +2,7 @@ package io.tollgate.kafka.lives;
 
 import io.tollgate.kafka.lives.Log.Checkpoint;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -21,9 +22,13 @@ import java.util.zip.CRC32C;
  * differs only if {@link Histories} excuses it. Nothing here changes a twin.
  */
 final class Partition {
+    /** The bytes of a batch's offset and length. */
+    private static final int BATCH_PREFIX = 12;
+
     final String name;
     final Clients clients;
     final Histories histories;
+    final DiskBound bound;
     final Path guardedFolder;
     final Path stockFolder;
 
@@ -31,6 +36,9 @@ final class Partition {
     Log stock;
     /** What the broker has stored of the log. It may lag behind. */
     Checkpoint checkpoint = new Checkpoint(0, 0);
+
+    /** Whether the next start must find all producers, although a file is lost. */
+    boolean mustForgetNobody;
 
     private final Excuses excuses;
     private boolean wasLoadedWithoutAgent;
@@ -40,14 +48,19 @@ final class Partition {
     private boolean cleanersAgree;
     private int countDifference;
     private boolean hasLostSince;
+    /** The entries that the agent has counted as forgotten since then. */
+    private long countedSince;
 
-    Partition(String name, Clients clients, Twins twins) throws IOException {
+    /** @param logDir the index of its log directory */
+    Partition(String name, int logDir, Clients clients, Twins twins) throws IOException {
         this.name = name;
         this.clients = clients;
         excuses = twins.excuses;
         histories = new Histories(excuses);
-        guardedFolder = Files.createDirectory(twins.guardedDisk.root.resolve(name));
-        stockFolder = Files.createDirectory(twins.stockDisk.root.resolve(name));
+        guardedFolder =
+                Files.createDirectory(twins.guardedDisk.logDirs.get(logDir).resolve(name));
+        stockFolder = Files.createDirectory(twins.stockDisk.logDirs.get(logDir).resolve(name));
+        bound = new DiskBound(twins, this);
     }
 
     void willWrite(List<RawBatch> batches) throws Exception {
@@ -77,6 +90,32 @@ final class Partition {
         hasLostSince = true;
     }
 
+    long startOffset() throws Exception {
+        return (stock == null ? checkpoint : stock.checkpoint()).startOffset();
+    }
+
+    /** Returns the first offset of each batch in the log. */
+    Set<Long> batchOffsets() throws IOException {
+        Set<Long> offsets = new HashSet<>();
+        for (Path file : files(stockFolder, Disk::isSegment)) {
+            ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
+            for (int at = 0; at + BATCH_PREFIX <= bytes.limit(); at += BATCH_PREFIX + bytes.getInt(at + Long.BYTES)) {
+                offsets.add(bytes.getLong(at));
+            }
+        }
+        return offsets;
+    }
+
+    /** The guarded twin has replayed its log for a lost file. See {@link Histories#replayed}. */
+    void replayed(long offset, boolean hasOlderEntries) {
+        histories.replayed(offset, hasOlderEntries);
+        hasLostSince = true;
+    }
+
+    void countedAsForgotten(long entries) {
+        countedSince += entries;
+    }
+
     /** Whether the twins may give this producer different answers. */
     boolean differsFor(long producerId) {
         return differing.contains(producerId);
@@ -96,8 +135,16 @@ final class Partition {
     }
 
     static TreeSet<Long> snapshots(Path folder) throws IOException {
+        return offsets(folder, Disk::isSnapshot);
+    }
+
+    static TreeSet<Long> segments(Path folder) throws IOException {
+        return offsets(folder, Disk::isSegment);
+    }
+
+    private static TreeSet<Long> offsets(Path folder, Predicate<Path> kind) throws IOException {
         TreeSet<Long> offsets = new TreeSet<>();
-        for (Path file : files(folder, Disk::isSnapshot)) {
+        for (Path file : files(folder, kind)) {
             offsets.add(offsetOf(file));
         }
         return offsets;
@@ -132,6 +179,7 @@ final class Partition {
             assertSame("size of the map", actual.size(), guarded.entryCount());
             assertSame("ProducerIdCount", actual.size(), guarded.producerIdCount());
         }
+        checkCounted(expected, actual);
         differing.clear();
         cleanersAgree = true;
         countDifference = stock.producerIdCount() - guarded.producerIdCount();
@@ -142,6 +190,17 @@ final class Partition {
         List<Long> some =
                 clients.someIds().stream().filter(id -> !differsFor(id)).toList();
         assertSame("cleaner's view", stock.cleanersView(some), guarded.cleanersView(some));
+    }
+
+    /** The agent must count each producer that it forgets. */
+    private void checkCounted(Map<Long, Entry> expected, Map<Long, Entry> actual) {
+        long missing = histories.takeNewlyForgotten().stream()
+                .filter(id -> expected.containsKey(id) && !actual.containsKey(id))
+                .count();
+        if (missing > countedSince) {
+            throw new AssertionError(name + " lacks " + missing + " entries, but counts " + countedSince);
+        }
+        countedSince = 0;
     }
 
     /** A snapshot may correct the map's size before the file thread corrects the metric. */

@@ -14,6 +14,7 @@ record SnapshotCopy(Path path, ByteBuffer bytes) {
     private static final int ENTRY_BYTES = 46;
     private static final int NUMBER_IN_LINK = 10;
     private static final int TIME_IN_ENTRY = 26;
+    private static final int TRANSACTION_IN_ENTRY = 38;
     private static final long NO_TIME = -1;
 
     static SnapshotCopy of(Path path) throws IOException {
@@ -23,6 +24,29 @@ record SnapshotCopy(Path path, ByteBuffer bytes) {
     /** Crashes and damage in the lives change a snapshot's length. */
     boolean isIntact() {
         return bytes.limit() >= ENTRIES_AT && bytes.limit() == ENTRIES_AT + (long) ENTRY_BYTES * bytes.getInt(COUNT_AT);
+    }
+
+    long offset() {
+        return Partition.offsetOf(path);
+    }
+
+    /** Whether a split snapshot has more than its link and its open transactions. */
+    boolean hasClosedEntries() {
+        return bytesBesideOpenTransactions() > ENTRIES_AT + ENTRY_BYTES;
+    }
+
+    long bytesBesideOpenTransactions() {
+        return bytes.limit() - (long) ENTRY_BYTES * transactionOffsets().size();
+    }
+
+    /** Returns the first offsets of its open transactions. */
+    Set<Long> transactionOffsets() {
+        Set<Long> offsets = new HashSet<>();
+        for (int at = ENTRIES_AT; at + ENTRY_BYTES <= bytes.limit(); at += ENTRY_BYTES) {
+            offsets.add(bytes.getLong(at + TRANSACTION_IN_ENTRY));
+        }
+        offsets.remove(-1L);
+        return offsets;
     }
 
     boolean isEmpty() {

@@ -56,9 +56,14 @@ final class StalledHighWatermark {
         }
 
         int stored = (int) (partition.stock.endOffset() - start);
-        catchUp(start, mayMerge ? start + lengthOfOlder(batches.subList(0, stored)) : start);
-        twins.saw("stall within the stock limit", mayMerge && !twins.excuses.areAllAllowed() ? 1 : 0);
+        boolean hasCause = mayMerge && (broker.stockLimit.mayHaveBeenExceeded() || fillsQuarterOfHeap());
+        catchUp(start, hasCause ? start + lengthOfOlder(batches.subList(0, stored)) : start);
+        twins.saw("stall within the stock limit", mayMerge && !broker.stockLimit.mayHaveBeenExceeded() ? 1 : 0);
         broker.step(partition, log -> log.holdHighWatermark(false), null);
+    }
+
+    private boolean fillsQuarterOfHeap() throws Exception {
+        return partition.stock.endedTransactions() > broker.heapBytes / 4 / ENDED_BYTES;
     }
 
     private void checkCount(boolean mayMerge) throws Exception {

@@ -9,8 +9,9 @@ import java.util.List;
  * agent could hold. It uses no code of the agent.
  *
  * <p>Until a life may have exceeded that limit, nobody can tell that the agent is there: no
- * snapshot is split, and no {@link Excuse} counts but Kafka's own behaviour. Afterwards, each clean
- * stop must still leave the snapshots that suit its side of the limit.
+ * snapshot is split, and no entry is on disk. So no {@link Excuse} has a cause but Kafka's own
+ * behaviour. Afterwards, each clean stop must still leave the snapshots that suit its side of the
+ * limit.
  */
 final class StockLimitModel {
     private static final int SMALL_ENTRY_BYTES = 264;
@@ -21,6 +22,7 @@ final class StockLimitModel {
     private final List<Partition> partitions;
     private final long heapBytes;
     private long limitBytes;
+    private boolean mayHaveBeenExceeded;
 
     StockLimitModel(Twins twins, List<Partition> partitions, long heapBytes) {
         this.twins = twins;
@@ -53,18 +55,22 @@ final class StockLimitModel {
     void checkStep() throws IOException {
         // On such a disk, a stock broker's recovery would fail. Only the lives let it write anyway.
         boolean stockWouldFail = twins.guardedDisk.isLoading && twins.guardedDisk.isNearlyFull();
-        if (maxBytesSoFar() > limitBytes || stockWouldFail) {
-            twins.excuses.allowAll();
-        }
-        if (twins.excuses.areAllAllowed()) {
+        mayHaveBeenExceeded |= maxBytesSoFar() > limitBytes || stockWouldFail;
+        if (mayHaveBeenExceeded) {
             return;
         }
-        for (Partition one : partitions) {
-            List<Path> files = Partition.files(one.guardedFolder, Disk::isPacked);
-            if (!files.isEmpty()) {
-                throw new AssertionError("a stock broker would live, but the agent has written " + files);
+        for (Path file : twins.guardedDisk.files()) {
+            if (Disk.isPacked(file)
+                    || Disk.isOfStore(file)
+                    || Disk.isSnapshot(file) && SnapshotCopy.of(file).isSplit()) {
+                throw new AssertionError("a stock broker would live, but the agent has written " + file);
             }
         }
+    }
+
+    /** Whether a stock broker may not have survived this life so far. */
+    boolean mayHaveBeenExceeded() {
+        return mayHaveBeenExceeded;
     }
 
     /** Whether the entries that the guarded twin has now are within the limit. */

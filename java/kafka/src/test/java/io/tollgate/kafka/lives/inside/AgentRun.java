@@ -18,6 +18,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 
 /** The product's own runtime behind the hooks, in a small heap and with the life's clock. */
 public final class AgentRun implements Agent, Jvm {
@@ -30,7 +31,7 @@ public final class AgentRun implements Agent, Jvm {
         }
 
         @Override
-        public Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes) {
+        public Agent start(long heapBytes, LongSupplier wallMs, LongSupplier secrets, ToLongFunction<Path> freeBytes) {
             return new AgentRun(heapBytes, wallMs, secrets, freeBytes);
         }
     }
@@ -41,7 +42,7 @@ public final class AgentRun implements Agent, Jvm {
     private final long heapBytes;
     private final LongSupplier wallMs;
     private final LongSupplier secrets;
-    private final LongSupplier freeBytes;
+    private final ToLongFunction<Path> freeBytes;
     private final BudgetProbe probe;
     private final Leader leader = new Leader();
     /** The work of each thread, by its name. */
@@ -49,7 +50,7 @@ public final class AgentRun implements Agent, Jvm {
 
     private long nowMs;
 
-    private AgentRun(long heapBytes, LongSupplier wallMs, LongSupplier secrets, LongSupplier freeBytes) {
+    private AgentRun(long heapBytes, LongSupplier wallMs, LongSupplier secrets, ToLongFunction<Path> freeBytes) {
         this.heapBytes = heapBytes;
         this.wallMs = wallMs;
         this.secrets = secrets;
@@ -219,7 +220,12 @@ public final class AgentRun implements Agent, Jvm {
 
     @Override
     public long freeBytes(Path directory) {
-        return freeBytes.getAsLong();
+        return freeBytes.applyAsLong(directory);
+    }
+
+    @Override
+    public long diskOf(Path directory) {
+        return directory.endsWith("second") || directory.getParent().endsWith("second") ? 1 : 0;
     }
 
     @Override

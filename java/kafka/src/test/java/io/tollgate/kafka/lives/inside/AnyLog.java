@@ -301,8 +301,17 @@ public final class AnyLog implements Log {
     }
 
     @Override
+    public long storeBytes() throws ReflectiveOperationException {
+        return producers() instanceof ProducerMap<?> map ? map.store().fileBytes() : 0;
+    }
+
+    @Override
     public int runs() throws ReflectiveOperationException {
         return producers() instanceof ProducerMap<?> map ? map.store().runs() : 0;
+    }
+
+    String logDirectory() {
+        return folder.getParent().toString();
     }
 
     String name() {

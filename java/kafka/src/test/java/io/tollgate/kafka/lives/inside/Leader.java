@@ -12,6 +12,7 @@ import io.tollgate.kafka.lives.Agent.Answer;
 import io.tollgate.kafka.lives.RawBatch;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
@@ -84,6 +85,11 @@ final class Leader extends FakeBroker implements HeapAdapter, Coordinator, Quota
                 .lookup(batch.producerId())
                 .filter(entry -> entry.currentTxnFirstOffset().isPresent())
                 .isPresent();
+    }
+
+    @Override
+    public Optional<String> logDirectory(Batch batch) {
+        return Optional.of(((AnyLog) batch.topic()).logDirectory());
     }
 
     @Override
