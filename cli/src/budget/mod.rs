@@ -17,8 +17,9 @@ pub const WIDE_POINTERS_FROM: u64 = 32 << 30;
 pub const PACKED_ENTRY_BYTES: u64 = 16;
 /// A smaller budget does not make Kafka's snapshots smaller.
 const LEAST_SHARE_FOR_SNAPSHOTS: f64 = 0.25;
-/// Entries that move to disk are there twice: in the store, and in the latest `*.tollgate` file.
-const DISK_ENTRY_BYTES: u64 = 2 * PACKED_ENTRY_BYTES;
+/// Entries that move to disk are there up to four times: in the store, in the latest `*.tollgate`
+/// file, in an older one, and in the file that a roll or a merge writes.
+const DISK_ENTRY_BYTES: u64 = 4 * PACKED_ENTRY_BYTES;
 /// The store's index takes `EXTENT_INDEX_BYTES` of heap for each extent of this size on disk.
 const EXTENT_BYTES: u64 = 8_192;
 const EXTENT_INDEX_BYTES: u64 = 120;
@@ -287,7 +288,7 @@ mod tests {
             (900, 16 * MIB / 16),
         ] {
             let disk_bytes = [entries, entries + 1].map(|it| one_gib(id_mib).disk_bytes(it));
-            assert_eq!(disk_bytes, [0, 32 * (entries + 1)], "{id_mib} MiB");
+            assert_eq!(disk_bytes, [0, 64 * (entries + 1)], "{id_mib} MiB");
         }
     }
 

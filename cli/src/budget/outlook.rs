@@ -74,10 +74,7 @@ impl Thresholds {
                 ),
             ),
             ("moves entries to disk from", stored),
-            (
-                "then needs on disk",
-                format!("{DISK_ENTRY_BYTES} bytes for each entry, and for a moment up to twice that"),
-            ),
+            ("then needs on disk", format!("up to {DISK_ENTRY_BYTES} bytes for each entry")),
             (
                 "refuses heavy clients from",
                 format!(

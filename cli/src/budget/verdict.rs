@@ -22,7 +22,7 @@ pub struct Verdict {
 /// Says how much disk the entries need.
 pub fn disk_text(disk_bytes: u64) -> String {
     let size = heap_size(disk_bytes as f64);
-    format!("At their peak, the entries need about {size} of disk, and for a moment up to twice that.")
+    format!("At their peak, the entries need up to {size} of disk.")
 }
 
 impl Verdict {

@@ -94,11 +94,11 @@ fn over_the_budget_when_packed_entries_move_to_disk() {
     let page = directory("heap_over_page").join("report.html");
     let (answer, text) = advise_with_small_share(&log, &["--heap", SMALL, "--html", page.to_str().unwrap()]);
     // At the peak, the broker keeps the IDs of 1,441 minutes.
-    assert_eq!(verdict(&answer), json!(["none", 32 * 14_410, 600]));
+    assert_eq!(verdict(&answer), json!(["none", 64 * 14_410, 600]));
     assert_eq!(answer["restart"]["with_agent"], json!({"entries": 10_000, "fits": true}));
     let page = fs::read_to_string(page).unwrap();
     for said in [
-        "It would move entries to disk already. At their peak, the entries need about 450.31 KiB of disk",
+        "It would move entries to disk already. At their peak, the entries need up to 900.62 KiB of disk",
         "It would refuse nobody.",
         "the broker starts and keeps all 10,000",
     ] {

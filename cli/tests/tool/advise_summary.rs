@@ -168,13 +168,13 @@ fn a_quiet_weekend_is_no_all_clear_if_friday_filled_the_heap() {
     let share = "producer.id.quota.heap.share=0.001";
     let answer = answer(&log, share);
     assert_eq!(json!([answer["total"]["entries"], answer["forecast"]["peak_entries"]]), json!([1, 4_802]));
-    assert_eq!(json!([answer["agent"]["packs"], answer["agent"]["disk_bytes"]]), json!([true, 32 * 4_802]));
+    assert_eq!(json!([answer["agent"]["packs"], answer["agent"]["disk_bytes"]]), json!([true, 64 * 4_802]));
     let text = summary(&log, &[&log.without_cleaner(share), "--heap", HEAP]);
     assert_says(
         &text,
         &[
             "1.26 MiB at 2023-11-15 06:13 UTC, would fill the heap",
-            "need about 150.06 KiB of disk",
+            "need up to 300.12 KiB of disk",
             "A quota: optional",
         ],
     );

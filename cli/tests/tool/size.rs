@@ -114,14 +114,14 @@ fn the_worst_case_of_a_quota_is_compared_with_the_budget() {
         (
             "--rate 275000",
             "none",
-            "moves them to disk. At their peak, the entries need about 10.72 GiB of disk",
+            "moves them to disk. At their peak, the entries need up to 21.45 GiB of disk",
         ),
-        ("--rate 275000 --active 1006500", "none", "about 12.22 GiB of disk"),
-        ("--rate 275000 --leaders 3", "none", "about 32.17 GiB of disk"),
-        ("--rate 5500000", "none", "twice that. The agent refuses nobody."),
+        ("--rate 275000 --active 1006500", "none", "up to 24.45 GiB of disk"),
+        ("--rate 275000 --leaders 3", "none", "up to 64.34 GiB of disk"),
+        ("--rate 5500000", "none", "of disk. The agent refuses nobody."),
         ("--rate 11000000", "none", "refuses new producers only if many users use their burst"),
         ("--rate 16500000", "refuse", "Their index is too large for this heap"),
-        ("--rate 1 --active 5500000", "none", "twice that. The agent refuses nobody."),
+        ("--rate 1 --active 5500000", "none", "of disk. The agent refuses nobody."),
         ("--rate 1e30 --principals 1000000", "refuse", "the agent refuses new producers"),
     ] {
         let mut arguments: Vec<&str> =
