@@ -280,7 +280,10 @@ public final class Snapshots {
                 return;
             }
             Selection selection = select(log, entries, maxEntries);
-            Closeable claim = space.claim(state.directory(), selection.bytesOnDisk());
+            // A snapshot that lacks its file is as urgent as a new one.
+            Closeable claim = log.folder().isLostAt(state.endOffset())
+                    ? space.claimForSnapshot(log, selection.bytesOnDisk())
+                    : space.claim(state.directory(), selection.bytesOnDisk());
             try (claim) {
                 log.folder().replace(state.endOffset(), selection, (int) jvm.secret());
             }

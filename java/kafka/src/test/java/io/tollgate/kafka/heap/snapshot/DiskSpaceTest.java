@@ -106,7 +106,7 @@ class DiskSpaceTest {
                         .size());
         assertTrue(lines.soFar().toString().contains("but only 20000 are free"), lines.soFar()::toString);
 
-        machine.freeBytes = () -> 2 * MB;
+        machine.freeBytes = () -> MB / 2;
         log.close();
         assertEquals(ENTRIES, Stored.load(log.snapshot).size());
     }
