@@ -223,7 +223,8 @@ final class LogOperations {
         replicate(partition, partition.clients.fetched(20), null);
         broker.step(partition, Log::roll, null);
         letAllExpire(partition);
-        replicate(partition, partition.clients.flood(3 * settings.budgetEntries, 0), null);
+        // This flood alone exceeds the stock limit.
+        replicate(partition, partition.clients.flood(8 * settings.budgetEntries, 0), null);
         broker.tick();
         broker.step(partition, Log::roll, null);
         // It removes the records first, then notes the time in the markers, and then removes those.
