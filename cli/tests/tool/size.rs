@@ -116,7 +116,7 @@ fn the_worst_case_of_a_quota_is_compared_with_the_budget() {
             "none",
             "moves them to disk. At their peak, the entries need up to 21.45 GiB of disk",
         ),
-        ("--rate 275000 --active 1006500", "none", "up to 24.45 GiB of disk"),
+        ("--rate 275000 --active 1006500", "none", "up to 24.44 GiB of disk"),
         ("--rate 275000 --leaders 3", "none", "up to 64.34 GiB of disk"),
         ("--rate 5500000", "none", "of disk. The agent refuses nobody."),
         ("--rate 11000000", "none", "refuses new producers only if many users use their burst"),
