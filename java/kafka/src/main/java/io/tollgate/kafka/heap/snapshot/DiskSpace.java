@@ -6,6 +6,7 @@ import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import java.io.Closeable;
@@ -13,9 +14,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 
@@ -69,10 +70,12 @@ public final class DiskSpace {
     private final SnapshotShares shares;
 
     /** The disks, by {@link Jvm#diskOf}. */
-    private final Map<Long, Disk> disks = new ConcurrentHashMap<>();
+    @GuardedBy("this")
+    private final Map<Long, Disk> disks = new HashMap<>();
 
     /** The disk of each of Kafka's {@code log.dirs}. */
-    private final Map<String, Disk> ofLogDirs = new ConcurrentHashMap<>();
+    @GuardedBy("this")
+    private final Map<String, Disk> ofLogDirs = new HashMap<>();
 
     public DiskSpace(Jvm jvm, TrackedLogs logs, Usage usage, SnapshotShares shares) {
         this.jvm = jvm;
@@ -82,10 +85,14 @@ public final class DiskSpace {
     }
 
     private Disk diskOf(Path directory) {
-        return disks.computeIfAbsent(jvm.diskOf(directory), number -> new Disk());
+        // A disk that hangs must not hold up the others, so this asks it without the lock.
+        long number = jvm.diskOf(directory);
+        synchronized (this) {
+            return disks.computeIfAbsent(number, unknown -> new Disk());
+        }
     }
 
-    private Disk diskOf(TrackedLog log) {
+    private synchronized Disk diskOf(TrackedLog log) {
         return ofLogDirs.computeIfAbsent(log.state().disk(), logDir -> diskOf(Path.of(logDir)));
     }
 
