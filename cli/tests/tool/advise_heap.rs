@@ -128,7 +128,7 @@ fn a_flood_of_a_few_minutes_keeps_its_pace_unless_it_is_over() {
 fn too_many_long_lived_producers_need_disk() {
     let (answer, text) =
         advise_with_small_share(&log("heap_active", |id| batch(id, 7, AT_MS)), &["--heap", SMALL]);
-    assert_eq!(verdict(&answer), json!(["none", 320_000, 0]));
+    assert_eq!(verdict(&answer), json!(["none", 640_000, 0]));
     assert!(text.contains("It would move entries to disk already"), "{text}");
 }
 
