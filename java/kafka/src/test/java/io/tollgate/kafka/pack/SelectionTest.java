@@ -3,6 +3,8 @@ package io.tollgate.kafka.pack;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -11,6 +13,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -63,6 +66,28 @@ class SelectionTest {
             assertEquals(
                     expected,
                     selection.chosen().stream().sorted(FIRST_TO_CHOOSE).toList());
+        }
+    }
+
+    @Test
+    void the_packed_file_gets_each_entry_without_an_open_transaction(@TempDir Path folder) throws IOException {
+        for (int round = 0; round < 200; round++) {
+            List<PackedEntry> entries = mixed(random.nextInt(600));
+            Selection selection = new Selection(partlyPacked(entries), random.nextInt(700), PackedEntry::rank);
+            List<PackedEntry> inFile = new ArrayList<>();
+            try (PackedFileWriter out = new PackedFileWriter(folder.resolve("file-" + round))) {
+                out.onBlock(block -> inFile.addAll(block.entries()));
+                selection.writeFile(out);
+                out.flush();
+            }
+
+            List<PackedEntry> expected = entries.stream()
+                    .filter(entry -> !entry.hasOpenTransaction())
+                    .map(PackedEntry::asInSnapshot)
+                    .sorted(PackedEntry.BY_ID)
+                    .toList();
+            assertEquals(
+                    expected, inFile.stream().map(PackedEntry::asInSnapshot).toList());
         }
     }
 
