@@ -88,7 +88,7 @@ final class OldSnapshots {
         try (claim) {
             folder.change(view, () -> snapshot.writeShrunk(temporary, open));
             FileParts.sync(temporary);
-            // Without Kafka's lock, the rename could bring back a snapshot that it has just deleted.
+            // Without its lock, the rename could bring back a snapshot that Kafka has deleted.
             log.whileLocked(() -> folder.change(view, () -> replace(snapshot, temporary)));
         } finally {
             folder.change(view, () -> Files.deleteIfExists(temporary));

@@ -247,7 +247,7 @@ public final class PackedFolder {
         lostOffset = offset;
     }
 
-    /** Whether the snapshot at this offset exists, and was the last one noted as lacking its file. */
+    /** Whether the snapshot at this offset exists, and is known to lack its packed file. */
     public boolean isLostAt(long offset) {
         return offset == lostOffset && Files.exists(Listing.snapshot(directory.get(), offset));
     }

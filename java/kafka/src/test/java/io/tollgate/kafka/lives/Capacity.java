@@ -6,8 +6,9 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 
 /**
- * Counts the bytes of one nearly full log directory of a {@link Disk}, in blocks. The disk always has capacity for what
- * Kafka would need without new files of the agent. So a write of Kafka fails only because of those.
+ * Counts the bytes of one nearly full log directory of a {@link Disk}, in blocks. It always has
+ * capacity for what Kafka would need without new files of the agent. So a write of Kafka fails only
+ * because of those.
  */
 final class Capacity {
     private static final int BLOCK_BYTES = 4_096;

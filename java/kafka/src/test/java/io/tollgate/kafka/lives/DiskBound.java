@@ -48,7 +48,7 @@ final class DiskBound {
         this.partition = partition;
     }
 
-    /** Whether the latest cleaning has left an older snapshot that does not need the newest file. */
+    /** Whether the latest cleaning has left a snapshot that does not need the newest file. */
     boolean hasFallback() {
         return hasFallback;
     }
@@ -145,7 +145,7 @@ final class DiskBound {
         require(hasFallback || older.isEmpty(), "only snapshots that need the file of " + newest.path());
     }
 
-    /** Checks the settled files, which must leave one copy for the store, and then both together. */
+    /** The settled files may take three copies, and four together with the store. */
     private void checkBytes(List<PackedCopy> files) throws Exception {
         List<SnapshotCopy> present = new ArrayList<>();
         for (SnapshotCopy snapshot : settled) {

@@ -56,7 +56,7 @@ final class FileEpisodes {
         }
     }
 
-    /** A tool lists the files, and reads them after some rolls. The broker is restored from that. */
+    /** The broker is restored from a backup that listed the files before some rolls. */
     void backup(Partition partition) throws Exception {
         flood(partition);
         retainLittle(partition);

@@ -10,7 +10,8 @@ import java.util.Set;
 /**
  * What has happened to each producer of one partition. That alone decides whether its entry may
  * differ between the twins: the very producer must have had an expired batch when the agent
- * loaded or rewrote a snapshot, or been lost in a rollback, or been replayed or forgotten for a lost file.
+ * loaded or rewrote a snapshot, or been lost in a rollback, or been replayed or forgotten for a
+ * lost file.
  */
 final class Histories {
     private record Write(long timeMs, long offset, boolean isMarkerWithoutEpoch) {}
@@ -119,7 +120,7 @@ final class Histories {
         return one.lostBefore >= 0 || one.hadExpired || one.mayBeForgotten;
     }
 
-    /** Returns the producers whose absence only a file explains that was lost since the last call. */
+    /** Returns the producers that a lost file may have cost since the last call. */
     Set<Long> takeNewlyForgotten() {
         Set<Long> ids = Set.copyOf(newlyForgotten);
         newlyForgotten.clear();

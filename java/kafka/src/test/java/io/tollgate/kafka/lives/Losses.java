@@ -62,7 +62,7 @@ final class Losses {
         }
     }
 
-    /** The agent's files may lack expired entries that Kafka's still have, or the other way round. */
+    /** Notes the producers whose expired entries may now be in only one twin's files. */
     void findExpired(List<Partition> partitions) {
         for (Partition one : partitions) {
             if (twins.guardedDisk.hasRewritten(one.guardedFolder)

@@ -8,7 +8,13 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Logs each packed file that a load could not use, and counts the entries that this has cost. */
 final class LostFiles {
-    /** A snapshot whose packed entries cannot be loaded from {@code file}, the reason, and the time. */
+    /**
+     * A snapshot whose packed entries cannot be loaded.
+     *
+     * @param file the unusable file, which may be a base of the snapshot's own
+     * @param why the reason, worded to follow "because"
+     * @param nowMs the time of the load, by which entries count as expired
+     */
     record Loss(TrackedLog log, SplitSnapshot snapshot, String file, String why, long nowMs) {
         /** Whether the snapshot had this entry. A replay also brings expired ones back. */
         private boolean had(PackedEntry entry) {
@@ -37,7 +43,7 @@ final class LostFiles {
         warn(loss, "Kafka rebuilds them from the log, beginning at offset " + older.offset() + ". Check that disk.");
     }
 
-    /** Reports a loss at the next {@link #replayed}, because the log may have some of the entries. */
+    /** Delays a report until {@link #replayed}, because the replay may find some entries. */
     void reportAfterReplay(Loss loss) {
         awaitingReplay.set(loss);
     }

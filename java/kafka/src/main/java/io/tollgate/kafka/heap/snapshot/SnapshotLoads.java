@@ -93,7 +93,10 @@ public final class SnapshotLoads {
         return lostFiles.forgotten();
     }
 
-    /** Notes that this thread has replayed what a log's load has left. Kafka now takes a snapshot. */
+    /**
+     * Counts the entries that a lost file has cost, if this thread has just replayed the log for
+     * one. Call it before each snapshot, because Kafka ends a replay with a snapshot.
+     */
     public void replayed(TrackedLog log) {
         lostFiles.replayed(log);
     }

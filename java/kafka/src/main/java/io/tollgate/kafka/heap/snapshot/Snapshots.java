@@ -26,8 +26,8 @@ import java.util.List;
  *
  * <p>Within the {@link StockLimit}, a snapshot is <i>whole</i>: it is the file that Kafka would
  * write. Beyond that limit it may be <i>split</i>: Kafka's file gets as many entries as {@link
- * SnapshotShares} <i>grants</i>, and a <i>packed file</i> of the agent gets the others. Kafka calls
- * this class with the log's lock, unless the log is still loading.
+ * SnapshotShares} <i>grants</i>, and a <i>packed file</i> of the agent gets all that have
+ * no open transaction. Kafka calls this class with the log's lock, unless the log is still loading.
  */
 public final class Snapshots {
     /**

@@ -233,7 +233,7 @@ class StoreFilesTest {
         assertEquals(5 * ENTRIES, log.entries());
     }
 
-    /** Returns the size of the packed file that the log's next roll would write, or a little more. */
+    /** Returns a high estimate of the packed file that the log's next roll would write. */
     private long rollBytes() {
         return (probe.space().use().get(0).reserveBytes() - MB) / 2;
     }
