@@ -48,6 +48,7 @@ public final class Guard implements BrokerGuard {
     private final HeldConnections held;
     private final ProduceGuard produce;
     private final TransactionGuard transactions;
+    private final Status status;
     private final Scheduler scheduler;
     private volatile boolean closed;
 
@@ -87,7 +88,7 @@ public final class Guard implements BrokerGuard {
         beans.attribute("RefusedQuotas", liveQuotas::refused);
         beans.attribute("IgnoredAddresses", engine::ignoredSources);
         beans.attribute("DroppedOldProducers", oldProducers::drops);
-        Status.show(context, member, budget.parts());
+        this.status = new Status(context, member, budget.parts());
         this.scheduler = new Scheduler(jvm, this::addFault);
         try {
             start(context);
@@ -116,7 +117,10 @@ public final class Guard implements BrokerGuard {
 
     @Override
     public void change(Settings settings) {
-        Status.changeMode(mode, settings);
+        status.change(settings.mode(), () -> changeParts(settings));
+    }
+
+    private void changeParts(Settings settings) {
         liveQuotas.change(settings);
         // First, because the heap's background thread then wakes up, and records what is waiting.
         oldProducers.configure(settings);

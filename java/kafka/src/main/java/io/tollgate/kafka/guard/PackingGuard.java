@@ -15,11 +15,12 @@ import io.tollgate.kafka.report.Context;
 public final class PackingGuard implements BrokerGuard {
     private final Context context;
     private final BudgetMember heap;
+    private final Status status;
 
     public PackingGuard(Settings settings, HeapBudget budget, HeapAdapter adapter) {
         this.context = Context.of(settings, budget.jvm()::nowMs);
         this.heap = new BudgetMember(context, budget, adapter, user -> "");
-        Status.show(context, heap, budget.parts());
+        this.status = new Status(context, heap, budget.parts());
         try {
             heap.start(settings);
             context.beans().addOwnTotals();
@@ -31,8 +32,7 @@ public final class PackingGuard implements BrokerGuard {
 
     @Override
     public void change(Settings settings) {
-        Status.changeMode(context.mode(), settings);
-        heap.change(settings);
+        status.change(settings.mode(), () -> heap.change(settings));
     }
 
     @Override

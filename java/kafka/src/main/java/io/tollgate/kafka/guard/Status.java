@@ -1,9 +1,9 @@
 package io.tollgate.kafka.guard;
 
 import io.tollgate.kafka.config.CurrentMode;
+import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Setting;
-import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.BudgetMember;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Beans;
@@ -15,27 +15,38 @@ import io.tollgate.kafka.report.Version;
  * {@link PackingGuard}.
  */
 final class Status {
-    private Status() {}
+    private final CurrentMode mode;
+    /** The mode that all parts of the agent follow. During a change, it is still the old one. */
+    private volatile Mode reported;
 
     /**
      * Adds the JMX attributes that show the agent's mode, its version, its number of internal
      * errors, and which of its optional components are off.
      */
-    static void show(Context context, BudgetMember heap, Parts parts) {
+    Status(Context context, BudgetMember heap, Parts parts) {
+        this.mode = context.mode();
+        this.reported = mode.get();
         Beans beans = context.beans();
         beans.attribute("Faults", () -> context.faults().count() + heap.faults());
         beans.attribute("PartsOff", parts::countThoseOff);
         beans.attribute("PartsOffNames", parts::namesOfThoseOff);
-        beans.attribute("Mode", () -> context.mode().get().word());
+        beans.attribute("Mode", () -> reported.word());
         beans.attribute("Version", () -> Version.NUMBER);
         beans.attribute("Commit", () -> Version.COMMIT);
     }
 
-    /** Switches the agent to the mode in {@code settings}, and logs the change if there is one. */
-    static void changeMode(CurrentMode mode, Settings settings) {
-        if (settings.mode() != mode.get()) {
-            mode.set(settings.mode());
-            AgentLog.notice("Tollgate mode changed to " + settings.mode().word() + " (" + Setting.MODE.key + ")");
+    /**
+     * Switches the agent to a mode. JMX and the log show a new mode last, because operators take
+     * that as the sign that the old mode's refusals have ended.
+     *
+     * @param changeParts applies the new settings to the parts that keep a copy of the mode
+     */
+    void change(Mode next, Runnable changeParts) {
+        mode.set(next);
+        changeParts.run();
+        if (next != reported) {
+            reported = next;
+            AgentLog.notice("Tollgate mode changed to " + next.word() + " (" + Setting.MODE.key + ")");
         }
     }
 }

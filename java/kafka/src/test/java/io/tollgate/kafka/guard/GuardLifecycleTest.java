@@ -1,6 +1,7 @@
 package io.tollgate.kafka.guard;
 
 import static io.tollgate.kafka.guard.GuardRig.total;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -11,11 +12,13 @@ import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.BudgetProbe;
 import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.seen.OldProducers;
 import java.lang.management.ManagementFactory;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import javax.management.InstanceNotFoundException;
@@ -74,15 +77,28 @@ class GuardLifecycleTest {
         start(hasEngine);
         change(Setting.MODE, "pack");
         change(Setting.MODE, "pack");
-        assertEquals(
-                "pack",
-                ManagementFactory.getPlatformMBeanServer()
-                        .getAttribute(new ObjectName("kafka.server:type=ProducerIds"), "Mode"));
+        assertEquals("pack", modeInJmx());
         assertEquals(
                 List.of("Tollgate mode changed to pack (producer.id.quota.mode)"),
                 lines.soFar().stream()
                         .filter(line -> line.contains("mode changed"))
                         .toList());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void a_new_mode_shows_only_when_the_heap_budget_follows_it(boolean hasEngine) throws Exception {
+        start(hasEngine);
+        List<String> seen = new ArrayList<>();
+        lines.onLine(line -> seen.add(line.substring(0, line.indexOf(" ", 9)) + ": " + modeInJmx() + ", "
+                + new BudgetProbe(budget).planner().policy().mode()));
+        guard.change(Settings.read(Map.of(Setting.MODE.key, "pack", Setting.HEAP_SHARE.key, "0.125")));
+        assertEquals(List.of("Tollgate's: enforce, PACK", "Tollgate mode: pack, PACK"), seen);
+    }
+
+    private static Object modeInJmx() {
+        return assertDoesNotThrow(() -> ManagementFactory.getPlatformMBeanServer()
+                .getAttribute(new ObjectName("kafka.server:type=ProducerIds"), "Mode"));
     }
 
     @Test

@@ -4,6 +4,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * Catches what the agent logs: without a provider, slf4j leads nowhere and its lines go to standard
@@ -13,8 +14,21 @@ public final class Lines implements AutoCloseable {
     private final PrintStream before = System.err;
     private final ByteArrayOutputStream caught = new ByteArrayOutputStream();
 
+    private volatile Consumer<String> listener = line -> {};
+
     public Lines() {
-        System.setErr(new PrintStream(caught, true, StandardCharsets.UTF_8));
+        System.setErr(new PrintStream(caught, true, StandardCharsets.UTF_8) {
+            @Override
+            public void println(String line) {
+                super.println(line);
+                listener.accept(line);
+            }
+        });
+    }
+
+    /** Shows each further line to {@code next}, on the thread that logs it. */
+    public void onLine(Consumer<String> next) {
+        listener = next;
     }
 
     public List<String> soFar() {
