@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -28,10 +29,7 @@ import java.util.TreeSet;
  *   <li>It empties the files whose entries have all expired.
  *   <li>It turns each older full file into a <i>delta file</i>, which has only what differs from
  *       the next newer file, its <i>base</i>.
- *   <li>It keeps a <i>fallback</i>: an older snapshot that does not need the newest full file. If
- *       that file is lost, or missing from a backup, Kafka replays the log from there. A snapshot
- *       that needs no file will do. Otherwise one older file stays full, or becomes full again,
- *       until retention reaches it.
+ *   <li>It keeps the file of a {@link Fallback} full.
  *   <li>It <i>trims</i> a full file if most of its entries have expired. That rewrites the file
  *       without them.
  *   <li>It shrinks the {@link OldSnapshots}.
@@ -286,15 +284,16 @@ public final class PackedFileCleaner {
      */
     private void shrink() throws IOException {
         List<PackedFile> full = fullFiles();
-        PackedFile fallback = fallbackAmong(full);
+        Fallback fallback = new Fallback(folder, view.listing(), snapshots, space, nowMs, expirationMs);
+        PackedFile kept = fallback.among(full);
         // Reading a large file takes long, so do that only if another is to rely on it.
-        if (full.size() > (fallback == null ? 1 : 2)) {
+        if (full.size() > (kept == null ? 1 : 2)) {
             full = intactOnes(full);
-            fallback = fallbackAmong(full);
+            kept = fallback.among(full);
         }
         for (int i = 0; i < full.size(); i++) {
             PackedFile file = full.get(i);
-            if (file != fallback && i + 1 < full.size()) {
+            if (file != kept && i + 1 < full.size()) {
                 PackedFile base = full.get(i + 1);
                 // An earlier broker process may have ended before it synced the new base.
                 FileParts.sync(base.path());
@@ -303,8 +302,8 @@ public final class PackedFileCleaner {
                 replace(file, null, Rewrite.trimmed(file, this::isLive));
             }
         }
-        if (fallback == null && !full.isEmpty()) {
-            restoreFallback(files.get(full.get(full.size() - 1).id()));
+        if (kept == null && !full.isEmpty()) {
+            restore(fallback, files.get(full.get(full.size() - 1).id()));
         }
     }
 
@@ -332,52 +331,13 @@ public final class PackedFileCleaner {
         return intact;
     }
 
-    /** Returns the older one of these full files that must stay full, or null. */
-    private PackedFile fallbackAmong(List<PackedFile> full) throws IOException {
-        for (int i = 0; i + 1 < full.size(); i++) {
-            if (isLoadable(snapshots.get(full.get(i).id()))) {
-                return needsFallback(full.get(full.size() - 1)) && space.hasRoomForFallback(0) ? full.get(i) : null;
-            }
+    /** Makes an older file full again, if the newest file has no fallback. */
+    private void restore(Fallback fallback, PackedFile newest) throws IOException {
+        Optional<PackedFile> older =
+                fallback.toRestore(linked.stream().map(files::get).toList(), newest);
+        if (older.isPresent() && isIntact(older.get()) && isIntact(newest)) {
+            replace(older.get(), null, Rewrite.withBase(older.get(), newest, this::isLive));
         }
-        return null;
-    }
-
-    /** Makes the youngest older file full again, if the newest file has no fallback. */
-    private void restoreFallback(PackedFile newest) throws IOException {
-        PackedFile youngest = null;
-        for (FileId id : linked) {
-            if (isLoadable(snapshots.get(id))
-                    && newest.id().equals(files.get(id).base())) {
-                youngest = files.get(id);
-            }
-        }
-        if (youngest != null
-                && needsFallback(newest)
-                && space.hasRoomForFallback(youngest.bodyBytes() + newest.bodyBytes())
-                && isIntact(youngest)
-                && isIntact(newest)) {
-            replace(youngest, null, Rewrite.withBase(youngest, newest, this::isLive));
-        }
-    }
-
-    /** Whether each older snapshot that Kafka could load needs a packed file. */
-    private boolean needsFallback(PackedFile newest) throws IOException {
-        for (long offset : view.listing().snapshots().headSet(newest.id().offset())) {
-            SplitSnapshot snapshot = folder.snapshotAt(offset);
-            if (snapshot != null && !snapshot.needsFile(nowMs, expirationMs) && isLoadable(snapshot)) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    /**
-     * Whether Kafka could load a snapshot. It loads none up to the log's start offset, which may
-     * lie anywhere in the first segment.
-     */
-    private boolean isLoadable(SplitSnapshot snapshot) {
-        Long segment = view.listing().segments().floor(snapshot.offset());
-        return segment != null && segment > view.listing().segments().first() && snapshot.hasDeclaredSize();
     }
 
     /** Whether a full file has far more entries than its log, and a trim may remove some. */
