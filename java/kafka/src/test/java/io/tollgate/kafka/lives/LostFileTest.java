@@ -70,9 +70,9 @@ class LostFileTest {
         assertEquals(FLOOD + 3, orders.guarded.entryCount());
         assertEquals(0, broker.agent.forgotten());
 
-        // That start has written the file again.
+        // That start has written the file again. A clean stop would write it, too.
         broker.story.clear();
-        broker.stop(null);
+        broker.cleanFiles(new Crash(0, null));
         start();
         assertFalse(broker.story.toString().contains("has lost"), broker.story::toString);
     }

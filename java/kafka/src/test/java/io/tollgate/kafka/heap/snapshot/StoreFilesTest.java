@@ -235,7 +235,9 @@ class StoreFilesTest {
 
     /** Returns a high estimate of the packed file that the log's next roll would write. */
     private long rollBytes() {
-        return (probe.space().use().get(0).reserveBytes() - MB) / 2;
+        return store().fileBytes()
+                + probe.usage().movable(log.disk())
+                + log.producers().unpackedCount() * probe.usage().bytesPerEntry();
     }
 
     @Test
