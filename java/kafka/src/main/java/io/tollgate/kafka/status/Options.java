@@ -17,7 +17,8 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
             usage: java -jar tollgate-kafka-agent.jar status [OPTION...] [ADDRESS...]
 
             Prints a verdict, and a row for each broker: how near it is to refusing
-            producers, who causes that, and what to do. It only reads MBeans.
+            producers, who causes that, what to do, and whether you can remove the agent.
+            It only reads MBeans.
 
             An ADDRESS is the HOST:PORT of JMX, or a service:jmx: URL. Without one, the command attaches
             to the brokers on this machine. That needs a JDK, and the broker's user.
@@ -30,6 +31,8 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
               --timeout SECONDS      for all brokers together; default: 10
               --json, -o json        print JSON
               --help                 print this text
+
+            A value can also follow its option after an equals sign: --timeout=30.
 
             Exit status: 0 ok, 1 warning, 2 critical, 3 unknown, as for an unreachable broker or wrong usage.
 
@@ -46,7 +49,7 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
         boolean json = false;
         boolean tls = false;
         for (Deque<String> words = new ArrayDeque<>(arguments); !words.isEmpty(); ) {
-            String word = words.remove();
+            String word = nextWord(words);
             switch (word) {
                 case "--pid" ->
                     items(value(word, words)).forEach(pid -> targets.add(new LocalJvm(positive(word, pid))));
@@ -67,6 +70,17 @@ record Options(List<Target> targets, Login login, int timeoutSeconds, boolean js
             targets.add(RemoteJvm.of(address, port, login, tls));
         }
         return new Options(targets.stream().distinct().toList(), login, timeoutSeconds, json);
+    }
+
+    /** Takes the next word. Of {@code --option=value} it takes the option, and leaves the value. */
+    private static String nextWord(Deque<String> words) {
+        String word = words.remove();
+        if (!word.matches("(?s)--(pid|jmx-url|port|command-config|timeout)=.*")) {
+            return word;
+        }
+        String[] parts = word.split("=", 2);
+        words.addFirst(parts[1]);
+        return parts[0];
     }
 
     /** An empty list must not lead to the local brokers, which may be ok. */
