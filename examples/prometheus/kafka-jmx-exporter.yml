@@ -47,7 +47,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>ReRecorded:'
     name: tollgate_user_rerecorded_producer_ids_total
     type: COUNTER
-    help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs. A jump after a restart or a leader change is normal."
+    help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs, and those that a client ID's quota has admitted. A jump after a restart or a leader change is normal."
     labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>LivePids:'
     name: tollgate_user_live_producer_ids
@@ -113,7 +113,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>ReRecorded:'
     name: tollgate_rerecorded_producer_ids_total
     type: COUNTER
-    help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs. A jump after a restart or a leader change is normal."
+    help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs, and those that a client ID's quota has admitted. A jump after a restart or a leader change is normal."
   - pattern: '^kafka.server<type=ProducerIds><>LivePids:'
     name: tollgate_live_producer_ids
     type: GAUGE
@@ -226,6 +226,12 @@ rules:
     name: tollgate_disk_limit_percent
     type: GAUGE
     help: "How close the fullest disk is to taking no more entries. 0 while a broker without the agent could hold all producer state."
+  - pattern: '^kafka.server<type=ProducerIds><>HeapTopSource: (.*)\t(.*)\t(.*)'
+    name: tollgate_top_source
+    type: GAUGE
+    help: "The user, the client ID and the topic that status names. In Prometheus, they are the labels user, client_id and topic of one series. A label is missing if nothing stands out."
+    labels: { user: '$1', client_id: '$2', topic: '$3' }
+    value: 1
   - pattern: '^kafka.server<type=ProducerIds><>HeapBudgetBytes:'
     name: tollgate_heap_budget_bytes
     type: GAUGE

@@ -171,10 +171,15 @@ class WatchIT {
             if (metric == null) {
                 continue;
             }
-            String label = metric.replaceFirst("^tollgate_", "");
-            readings.put(metric + (value instanceof String word ? "{" + label + "=\"" + word + "\"}" : ""), value);
+            readings.put(metric + (value instanceof String text ? labels(metric, text) : ""), value);
         }
         return readings;
+    }
+
+    /** The labels of a text. These clients add too little to be named, unlike HeapAlertsIT's. */
+    private static String labels(String metric, String text) {
+        String label = metric.equals("tollgate_top_source") ? "topic" : metric.replaceFirst("^tollgate_", "");
+        return "{" + label + "=\"" + text.strip() + "\"}";
     }
 
     private static double number(Object value) {
@@ -249,7 +254,7 @@ class WatchIT {
                             .get("user")
                             .asText());
             Map<String, String> states = prometheus.states();
-            assertEquals(20, states.size(), states.toString());
+            assertEquals(22, states.size(), states.toString());
             // alice and eve have used up their quotas, and alice is throttled. Nothing else is
             // wrong.
             assertEquals("pending", states.remove("TollgateUserThrottled"));

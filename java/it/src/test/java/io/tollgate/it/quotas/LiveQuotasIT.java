@@ -14,18 +14,15 @@ import io.tollgate.it.broker.BrokerProcess;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.client.Flood;
-import io.tollgate.it.client.RawProducer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import javax.management.JMException;
 import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -207,40 +204,8 @@ class LiveQuotasIT {
     }
 
     @Test
-    void a_quota_with_a_client_id_has_no_effect_and_the_log_says_so() throws Exception {
-        int linesBefore = quotas.lines().size();
-        Map<String, String> everyUsers = new HashMap<>(QuotaAdmin.DEFAULT_USER);
-        everyUsers.put("client-id", "raw");
-        List<Map<String, String>> entities =
-                List.of(Map.of("user", "carol", "client-id", "raw"), Map.of("client-id", "raw"), everyUsers);
-        for (Map<String, String> entity : entities) {
-            quotas.set(entity, 1);
-        }
-        assertEquals(3, quotas.stored().size());
-        Eventually.assertEquals(
-                List.of(
-                                "ExplicitUserExplicitClientIdEntity(carol,raw)",
-                                "ClientIdEntity(raw)",
-                                "DefaultUserExplicitClientIdEntity(raw)")
-                        .stream()
-                        .map(entity -> "Tollgate ignores producer_ids_rate of " + entity
-                                + ": a client ID cannot have this quota. Set it for a user or for the default user")
-                        .toList(),
-                () -> quotas.lines().subList(linesBefore, quotas.lines().size()));
-        try (RawProducer raw = new RawProducer(broker, "carol", 20_000)) {
-            for (long pid = 3_000_000; pid < 3_000_010; pid++) {
-                assertEquals(new RawProducer.Answer(Errors.NONE, 0), raw.send("live", 1, pid));
-            }
-            Eventually.assertEquals(BROKERS_RATE, () -> {
-                // A user that is idle for a window has no bean.
-                raw.send("live", 1, 3_000_000);
-                return quotaOf("carol");
-            });
-        }
-        for (Map<String, String> entity : entities) {
-            quotas.remove(entity);
-        }
-        assertEquals(Map.of(), quotas.stored());
+    void a_quota_for_a_client_id_holds_or_is_rejected() throws Exception {
+        new ClientEntities(broker, "live").assertEachHoldsOrIsRejected();
     }
 
     /**

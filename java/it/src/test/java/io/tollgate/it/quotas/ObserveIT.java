@@ -102,13 +102,13 @@ class ObserveIT {
                             .matches("\\[[^]]*] WARN Tollgate sees a flood of new producer IDs from user"
                                     + " ANONYMOUS, who has no quota\\."
                                     + " It brought 1000 new producer IDs in [12] min: 100 % from"
-                                    + " 127.0.0.1 client.id \"raw\" \\(some-library 1.2.3\\)\\. They fill"
-                                    + " the broker's heap\\. Let the client reuse producers"
-                                    + " and transactional IDs, or"
-                                    + " set a quota, with the agent in KAFKA_OPTS: JMX_PORT= .*"
+                                    + " 127.0.0.1 client.id \"raw\" \\(some-library 1.2.3\\)\\."
+                                    + " Let the client reuse producers and transactional IDs\\. To stop a leak, .*"
+                                    + " only in mode enforce\\. Run: JMX_PORT= .*"
                                     + " kafka-configs.sh --bootstrap-server \\S+ --alter --add-config"
-                                    + " producer_ids_rate=\\d{5,} --entity-type users"
-                                    + " --entity-name ANONYMOUS \\(io.tollgate.kafka\\)"),
+                                    + " producer_ids_rate=100 --entity-type users"
+                                    + " --entity-name ANONYMOUS --entity-type clients --entity-name raw"
+                                    + " \\(io.tollgate.kafka\\)"),
                     lines.get(0));
         }
     }

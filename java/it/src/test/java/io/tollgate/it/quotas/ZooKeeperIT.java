@@ -34,12 +34,18 @@ import org.junit.jupiter.api.Test;
 class ZooKeeperIT {
     /** Kafka encodes it in ZooKeeper. */
     private static final String BOB = "CN=Bób *+%/1";
+
     private static final Map<String, String> ALICE_APP = Map.of("user", "alice", "client-id", "app 1");
     private static long lastPid;
 
     /** How many new producer IDs pass at once, at most 20. */
     private static int admits(BrokerProcess broker, String user) throws Exception {
+        return admits(broker, user, "raw");
+    }
+
+    private static int admits(BrokerProcess broker, String user, String clientId) throws Exception {
         try (RawProducer raw = new RawProducer(broker, user, 20_000)) {
+            raw.setClientId(clientId);
             int admitted = 0;
             while (admitted < 20 && raw.send("zookeeper", 1, ++lastPid).error() == Errors.NONE) {
                 admitted++;
@@ -57,40 +63,58 @@ class ZooKeeperIT {
 
     private static void setPassword(BrokerProcess broker) throws Exception {
         try (Admin admin = broker.admin()) {
-            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(BOB,
-                    new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4_096), "secret"))).all().get(30, TimeUnit.SECONDS);
+            admin.alterUserScramCredentials(List.of(new UserScramCredentialUpsertion(
+                            BOB, new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4_096), "secret")))
+                    .all()
+                    .get(30, TimeUnit.SECONDS);
         }
     }
 
     @Test
     void quotas_hold_for_their_users_and_survive_restarts() throws Exception {
-        BrokerBuilder settings = Guarded.broker("zookeeper").kafka(KafkaVersion.ends().get(1).version()).zooKeeper()
-                .property(Guarded.RATE, "3").property(Guarded.MAX_THROTTLE, "1").users("alice", BOB, "carol");
+        BrokerBuilder settings = Guarded.broker("zookeeper")
+                .kafka(KafkaVersion.ends().get(1).version())
+                .zooKeeper()
+                .property(Guarded.RATE, "3")
+                .property(Guarded.MAX_THROTTLE, "1")
+                .users("alice", BOB, "carol");
         try (BrokerProcess broker = settings.build()) {
             int control = Ports.free();
             settings.property("listeners", "CLIENT://127.0.0.1:" + broker.port() + ",CONTROL://127.0.0.1:" + control)
-                    .property("advertised.listeners", "CLIENT://127.0.0.1:" + broker.port() + ",CONTROL://127.0.0.1:" + control)
+                    .property(
+                            "advertised.listeners",
+                            "CLIENT://127.0.0.1:" + broker.port() + ",CONTROL://127.0.0.1:" + control)
                     .property("listener.security.protocol.map", "CLIENT:SASL_PLAINTEXT,CONTROL:PLAINTEXT")
                     .property("control.plane.listener.name", "CONTROL");
             broker.start();
             broker.createTopic("zookeeper", 1);
+            new ClientEntities(broker, "zookeeper").assertEachHoldsOrIsRejected();
             QuotaAdmin quotas = new QuotaAdmin(broker);
             quotas.set(QuotaAdmin.user("alice"), 5);
             quotas.set(QuotaAdmin.user(BOB), 4);
             quotas.set(QuotaAdmin.DEFAULT_USER, 6);
             quotas.set(ALICE_APP, 7);
-            Map<Map<String, String>, Double> all =
-                    Map.of(QuotaAdmin.user("alice"), 5.0, QuotaAdmin.user(BOB), 4.0, QuotaAdmin.DEFAULT_USER, 6.0, ALICE_APP, 7.0);
+            Map<Map<String, String>, Double> all = Map.of(
+                    QuotaAdmin.user("alice"),
+                    5.0,
+                    QuotaAdmin.user(BOB),
+                    4.0,
+                    QuotaAdmin.DEFAULT_USER,
+                    6.0,
+                    ALICE_APP,
+                    7.0);
             assertEquals(all, quotas.stored());
-            String ignored = "Tollgate ignores producer_ids_rate of client ID app 1 of user alice: a client ID cannot have this quota."
-                    + " Set it for a user or for the default user";
-            Eventually.assertEquals(1L, () -> quotas.lines().stream().filter(ignored::equals).count());
 
             restart(broker);
             assertEquals(5, admits(broker, "alice"));
+            assertEquals(7, admits(broker, "alice", "app 1"));
             assertEquals(4, admits(broker, BOB));
             assertEquals(6, admits(broker, "carol"));
-            assertEquals(2, Guarded.lines(broker).stream().filter(line -> line.contains("Tollgate guards this broker")).count(),
+            assertEquals(
+                    2,
+                    Guarded.lines(broker).stream()
+                            .filter(line -> line.contains("Tollgate guards this broker"))
+                            .count(),
                     "one line for each start");
 
             // Another quota of the same user leaves this one as it is.

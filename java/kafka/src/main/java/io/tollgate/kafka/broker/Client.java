@@ -9,8 +9,18 @@ import java.net.InetAddress;
  * @param id its client.id
  * @param software the name that its library sends, or {@link #UNKNOWN}
  * @param version the version that its library sends, or {@link #UNKNOWN}
+ * @param isTransactional whether the request is known to come from a transactional producer
  */
-public record Client(InetAddress address, String listener, String id, String software, String version) {
+public record Client(
+        InetAddress address, String listener, String id, String software, String version, boolean isTransactional) {
     /** What Kafka fills in for a library that sends no name and version. */
     public static final String UNKNOWN = "unknown";
+
+    public Client(InetAddress address, String listener, String id, String software, String version) {
+        this(address, listener, id, software, version, false);
+    }
+
+    public Client asTransactional() {
+        return new Client(address, listener, id, software, version, true);
+    }
 }

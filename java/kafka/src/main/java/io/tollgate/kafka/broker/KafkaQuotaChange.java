@@ -1,7 +1,11 @@
 package io.tollgate.kafka.broker;
 
+import io.tollgate.kafka.config.ClientQuotas.Users;
 import io.tollgate.kafka.config.LiveQuotas;
+import kafka.server.metadata.ClientIdEntity;
 import kafka.server.metadata.DefaultUserEntity$;
+import kafka.server.metadata.DefaultUserExplicitClientIdEntity;
+import kafka.server.metadata.ExplicitUserExplicitClientIdEntity;
 import kafka.server.metadata.UserEntity;
 import scala.Option;
 
@@ -20,6 +24,12 @@ public final class KafkaQuotaChange {
             quotas.set(user.user(), perHour);
         } else if (entity == DefaultUserEntity$.MODULE$) {
             quotas.setDefault(perHour);
+        } else if (entity instanceof ExplicitUserExplicitClientIdEntity both) {
+            quotas.setOfClient(Users.named(both.user()), both.clientId(), perHour);
+        } else if (entity instanceof DefaultUserExplicitClientIdEntity client) {
+            quotas.setOfClient(Users.EACH, client.clientId(), perHour);
+        } else if (entity instanceof ClientIdEntity client) {
+            quotas.setOfClient(Users.ALL, client.clientId(), perHour);
         } else {
             quotas.ignore(entity.toString(), perHour);
         }

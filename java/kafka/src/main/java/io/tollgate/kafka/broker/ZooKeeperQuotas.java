@@ -1,12 +1,13 @@
 package io.tollgate.kafka.broker;
 
+import io.tollgate.kafka.config.ClientQuotas.Users;
 import io.tollgate.kafka.config.LiveQuotas;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Properties;
 import scala.Option;
 
-/** Reads a user's quota from what Kafka has read in ZooKeeper. */
+/** Reads a quota from what Kafka has read in ZooKeeper. */
 public final class ZooKeeperQuotas {
     /** Names are encoded there, so this is no user's. */
     private static final String DEFAULT = "<default>";
@@ -22,13 +23,27 @@ public final class ZooKeeperQuotas {
         String value = ((Properties) quotas).getProperty(LiveQuotas.KEY);
         Double perHour = value == null ? null : Double.valueOf(value);
         Option<?> name = (Option<?>) user;
-        if (((Option<?>) clientId).isDefined()) {
+        Option<?> client = (Option<?>) clientId;
+        if (isDefault(client)) {
             live.ignore(describe(user, clientId), perHour);
-        } else if (name.get().equals(DEFAULT)) {
+        } else if (client.isDefined()) {
+            live.setOfClient(usersOf(name), decoded(client), perHour);
+        } else if (isDefault(name)) {
             live.setDefault(perHour);
         } else {
             live.set(decoded(name), perHour);
         }
+    }
+
+    private static Users usersOf(Option<?> name) {
+        if (name.isEmpty()) {
+            return Users.ALL;
+        }
+        return isDefault(name) ? Users.EACH : Users.named(decoded(name));
+    }
+
+    private static boolean isDefault(Option<?> name) {
+        return name.isDefined() && name.get().equals(DEFAULT);
     }
 
     /** Whose quotas these are, for the log. */

@@ -1,6 +1,7 @@
 package io.tollgate.kafka.config;
 
 import io.tollgate.Tollgate;
+import io.tollgate.kafka.config.ClientQuotas.Users;
 import io.tollgate.kafka.log.AgentLog;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -19,6 +20,9 @@ import java.util.function.Predicate;
  * broker's {@code producer.id.quota.default.rate}. Without any the user has no limit. The engine
  * decides between a user's own quota and the default, and this class decides what the default is.
  *
+ * <p>A quota for a client ID takes its place among those in Kafka's order: see {@link #accountOf}.
+ * The engine does not get it from here, because it applies only once such a client comes.
+ *
  * <p>A quota may come before the broker has an engine, and is applied when there is one
  * ({@link #attach}). On a broker that runs unguarded nothing is kept, and Kafka logs that it
  * ignores the key ({@link #disable}). A controller gets each change, too, but never has an engine.
@@ -33,7 +37,11 @@ public final class LiveQuotas {
     public static final String KEY = "producer_ids_rate";
 
     public static final String DOC =
-            "An upper bound on the new producer IDs per hour that a user may bring to each broker.";
+            "An upper bound on the new producer IDs per hour that a user or a client ID may bring to each broker.";
+
+    /** Why an entity with the default client ID is rejected. */
+    public static final String NO_DEFAULT_CLIENT = "the default client ID cannot have this quota, because each new"
+            + " client ID would get it again. Name a client ID, or set the quota for a user";
 
     /** Bounds the maps. It is the highest value of {@code producer.id.quota.max.users}. */
     private static final int MAX_USERS = 1_000_000;
@@ -64,6 +72,10 @@ public final class LiveQuotas {
     private Double defaultQuota;
     /** Those whose quota has no effect, and whom a warning has named. */
     private final Set<String> warned = new HashSet<>();
+
+    private final ClientQuotas clients = new ClientQuotas();
+    /** Whether there is any quota for a client ID. If not, requests need not take the lock. */
+    private volatile boolean hasClients;
 
     private Tollgate engine;
     private Settings settings;
@@ -103,6 +115,7 @@ public final class LiveQuotas {
         if (defaultQuota != null) {
             applyDefault();
         }
+        warnIfOverridden();
     }
 
     /** The broker's settings have changed, perhaps with the quota of users without another one. */
@@ -139,6 +152,8 @@ public final class LiveQuotas {
         quotas.clear();
         withoutRoom.clear();
         warned.clear();
+        clients.clear();
+        hasClients = false;
     }
 
     public synchronized boolean isDisabled() {
@@ -170,21 +185,79 @@ public final class LiveQuotas {
                 applyDefault();
                 tellIfRaised(user -> !quotas.containsKey(user), before, defaultPerHour());
             }
+            warnIfOverridden();
         }
     }
 
+    /** @param perHour null if the quota of this client ID was removed */
+    public synchronized void setOfClient(Users users, String clientId, Double perHour) {
+        String whose = users.describe(clientId);
+        Double valid = valid(perHour, whose);
+        if (state == State.DISABLED || Objects.equals(valid, clients.set(users, clientId, valid))) {
+            return;
+        }
+        hasClients = !clients.isEmpty();
+        if (engine != null) {
+            logChange(
+                    valid == null
+                            ? "Tollgate quota removed: " + whose + " has no quota of its own (" + KEY + ")"
+                            : changed(whose, valid));
+        }
+        warnIfOverridden();
+    }
+
+    private void warnIfOverridden() {
+        boolean isOverridden = defaultQuota != null && clients.hasAnyOf(Users.ALL);
+        warn(
+                "client IDs",
+                isOverridden
+                        ? "Tollgate ignores " + KEY + " of client IDs without a user: as for Kafka's own quotas, that"
+                                + " of the default user comes first. Name the user too, or the default user"
+                        : null);
+    }
+
     /**
-     * Warns about a quota for a client ID. The agent has none, because a client can choose any ID.
+     * Warns about a quota for the default client ID, which an earlier release has stored.
      *
      * @param perHour null if the quota was removed
      */
     public synchronized void ignore(String entity, Double perHour) {
-        warn(
-                entity,
-                perHour == null
-                        ? null
-                        : "Tollgate ignores " + KEY + " of " + entity
-                                + ": a client ID cannot have this quota. Set it for a user or for the default user");
+        warn(entity, perHour == null ? null : "Tollgate ignores " + KEY + " of " + entity + ": " + NO_DEFAULT_CLIENT);
+    }
+
+    /**
+     * Returns the account of a client. The first quota that is set decides, in Kafka's order: user
+     * and client ID, user, default user and client ID, default user, client ID.
+     */
+    public Account accountOf(String user, String clientId) {
+        return hasClients ? findAccount(user, clientId) : Account.ofUser(user);
+    }
+
+    private synchronized Account findAccount(String user, String clientId) {
+        String name = clients.nameFor(Users.named(user), clientId);
+        if (name != null || quotas.containsKey(user)) {
+            return new Account(user, name);
+        }
+        name = clients.nameFor(Users.EACH, clientId);
+        if (name != null || defaultQuota != null) {
+            return new Account(user, name);
+        }
+        name = clients.nameFor(Users.ALL, clientId);
+        return name != null ? new Account(null, name) : Account.ofUser(user);
+    }
+
+    /**
+     * Whether a quota for these clients would apply to this client ID, and lower its limit.
+     *
+     * @param user null for a quota that all users share
+     */
+    public synchronized boolean wouldLimit(String user, String clientId, double perHour) {
+        if (user != null) {
+            return !(of(accountOf(user, clientId)).perHour() <= perHour);
+        }
+        String name = clients.nameFor(Users.ALL, clientId);
+        double now = name == null ? defaultPerHour() : clients.get(Users.ALL, name);
+        return defaultQuota == null && !(now <= perHour);
     }
 
     /**
@@ -206,6 +279,18 @@ public final class LiveQuotas {
     public synchronized InForce of(String user) {
         Double perHour = quotas.get(user);
         return perHour != null ? new InForce(perHour, KEY) : new InForce(defaultPerHour(), defaultFrom());
+    }
+
+    /** The account's quota. That of a client ID has no limit once it is removed. */
+    public synchronized InForce of(Account account) {
+        if (account.isOfUser()) {
+            return of(account.user());
+        }
+        Double perHour = clients.get(Users.named(account.user()), account.clientId());
+        if (perHour == null && account.user() != null) {
+            perHour = clients.get(Users.EACH, account.clientId());
+        }
+        return new InForce(perHour == null ? Double.NaN : perHour, KEY);
     }
 
     /** Users with a quota of their own. */
@@ -266,9 +351,13 @@ public final class LiveQuotas {
             // Only a user's first quota needs memory, so there is no earlier one to remove.
             return false;
         }
-        logChange("Tollgate quota changed: user " + user + " may use " + AgentLog.plain(perHour)
-                + " new producer IDs per hour (" + KEY + ")");
+        logChange(changed("user " + user, perHour));
         return true;
+    }
+
+    private static String changed(String whose, double perHour) {
+        return "Tollgate quota changed: " + whose + " may use " + AgentLog.plain(perHour)
+                + " new producer IDs per hour (" + KEY + ")";
     }
 
     private Double resolveDefault() {

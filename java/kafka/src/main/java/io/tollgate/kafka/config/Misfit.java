@@ -37,7 +37,7 @@ public enum Misfit {
     QUOTA_VALUES(
             List.of(Part.QUOTA_VALUES),
             "Tollgate cannot check values of the quota " + LiveQuotas.KEY + ": unsupported Kafka version",
-            "Kafka accepts values that have no effect, such as NaN"),
+            "Kafka accepts values that have no effect, such as NaN or one for the default client ID"),
     KRAFT_QUOTAS(
             List.of(Part.USER_QUOTAS),
             "Tollgate ignores the quota " + LiveQuotas.KEY + ": unsupported Kafka version",

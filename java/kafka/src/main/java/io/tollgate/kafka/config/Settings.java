@@ -178,7 +178,7 @@ public final class Settings {
         return hasQuotas() ? (Double) values.get(Setting.RATE) : null;
     }
 
-    double burst() {
+    public double burst() {
         return decimal(Setting.BURST);
     }
 
@@ -194,23 +194,27 @@ public final class Settings {
      * @throws io.tollgate.TollgateNativeException if the native library cannot be used
      */
     public Tollgate engine() throws Refused {
-        return engine(TollgateConfig.builder());
+        return engine(engineConfig());
     }
 
     /** The same with a seed, which no client may know. */
     public Tollgate engine(long seed) throws Refused {
-        return engine(TollgateConfig.builder().seed(seed));
+        return engine(engineConfig().seed(seed));
     }
 
-    private Tollgate engine(TollgateConfig.Builder builder) throws Refused {
-        builder.monotonicClock(true)
+    /** Returns the settings that all of the broker's engines with quotas have in common. */
+    public TollgateConfig.Builder engineConfig() {
+        return TollgateConfig.builder()
+                .monotonicClock(true)
                 .windowMs(windowMs())
                 .layers((int) whole(Setting.LAYERS))
                 .falsePositiveRate(falsePositiveRate())
                 .maxThrottleMs((int) whole(Setting.MAX_THROTTLE))
-                .maxPrincipals(maxUsers())
-                .maxMemoryBytes(whole(Setting.MAX_MEMORY))
                 .limiter(limiter());
+    }
+
+    private Tollgate engine(TollgateConfig.Builder builder) throws Refused {
+        builder.maxPrincipals(maxUsers()).maxMemoryBytes(whole(Setting.MAX_MEMORY));
         if (defaultRate() != null) {
             builder.defaultQuota(defaultRate(), burst());
         }

@@ -148,7 +148,7 @@ final class DelayedRequests implements AutoCloseable {
         if (closed) {
             return false;
         }
-        Sender sender = quota.sender(user, client);
+        Sender sender = quota.sender(user, client, nowMs);
         Queue queue = queues.get(sender);
         int waitMs = quota.timeToTokenMs(user, client, queue == null ? 0 : queue.requests.size(), nowMs);
         if (waitMs == 0 || waitMs > maxDelayMs) {

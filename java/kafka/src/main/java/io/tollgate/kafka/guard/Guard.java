@@ -14,7 +14,8 @@ import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
-import io.tollgate.kafka.report.RaiseCommand;
+import io.tollgate.kafka.report.QuotaCommand;
+import io.tollgate.kafka.report.StopAdvice;
 import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.report.TopClients;
 import io.tollgate.kafka.seen.OldProducers;
@@ -72,17 +73,19 @@ public final class Guard implements BrokerGuard {
         this.faults = context.faults();
         this.beans = context.beans();
         this.users = new Users(context, engine, clients);
-        this.throttles = new ThrottleLog(context, liveQuotas, clients, new RaiseCommand(broker::properties));
-        this.quota = new ProducerIdQuota(context, engine, users, clients, throttles);
+        QuotaCommand commands = new QuotaCommand(broker::properties);
+        this.throttles = new ThrottleLog(context, liveQuotas, clients, commands);
+        this.quota = new ProducerIdQuota(context, engine, liveQuotas, users, clients, throttles);
         this.member = new BudgetMember(context, budget, heapAdapter, user -> clients.howMany(user, clock.getAsLong()));
         HeapGuard heap = member.guard();
         this.waits = new TransactionalWaits(context, quota);
         this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota, waits, heap);
         this.held = new HeldConnections(context, renewed(ConnectionLimits.NONE, 0));
-        this.produce = new ProduceGuard(
-                context, broker, quota, waits, users, oldProducers, heap, throttles, newTransactionalIds, held);
-        this.transactions =
-                new TransactionGuard(broker, quota, waits, oldProducers, heap, throttles, newTransactionalIds, held);
+        this.produce =
+                new ProduceGuard(context, broker, quota, waits, users, oldProducers, heap, newTransactionalIds, held);
+        this.transactions = new TransactionGuard(broker, quota, waits, oldProducers, heap, newTransactionalIds, held);
+        StopAdvice advice = new StopAdvice(mode, liveQuotas, commands);
+        beans.attribute("StopAdvice", () -> describeStop(advice));
         beans.attribute("DefaultQuotaPerHour", liveQuotas::defaultPerHour);
         beans.attribute("OwnQuotas", liveQuotas::users);
         beans.attribute("RefusedQuotas", liveQuotas::refused);
@@ -96,6 +99,14 @@ public final class Guard implements BrokerGuard {
             close();
             throw e;
         }
+    }
+
+    /** Returns the effect and the command that stop the top client, in two lines, or nothing. */
+    private String describeStop(StopAdvice advice) {
+        return member.possibleLeak(user -> clients.hasMany(user, clock.getAsLong()))
+                .flatMap(advice::of)
+                .map(stop -> stop.effect() + ".\n" + stop.command())
+                .orElse("");
     }
 
     private void start(Context context) {
@@ -200,6 +211,7 @@ public final class Guard implements BrokerGuard {
         long nowMs = clock.getAsLong();
         waits.sweep(nowMs);
         produce.sweep(nowMs);
+        quota.sweepClients(nowMs);
     }
 
     @Override

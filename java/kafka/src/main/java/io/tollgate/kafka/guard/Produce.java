@@ -30,7 +30,7 @@ record Produce(Object request, String user, Client client, int version, boolean 
         return new Produce(
                 request,
                 broker.user(request),
-                broker.client(request),
+                isTransactional ? broker.client(request).asTransactional() : broker.client(request),
                 broker.version(request),
                 isTransactional,
                 isDenied ? List.of() : permittedWrites(broker, request));

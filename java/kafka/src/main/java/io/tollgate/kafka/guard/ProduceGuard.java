@@ -15,7 +15,6 @@ import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Context;
-import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +76,6 @@ final class ProduceGuard implements AutoCloseable {
     private final TransactionalWaits waits;
     private final OldProducers oldProducers;
     private final HeapGuard heap;
-    private final ThrottleLog throttles;
     private final NewTransactionalIds newTransactionalIds;
     private final HeldConnections held;
     private final Turns turns;
@@ -92,7 +90,6 @@ final class ProduceGuard implements AutoCloseable {
             Users users,
             OldProducers oldProducers,
             HeapGuard heap,
-            ThrottleLog throttles,
             NewTransactionalIds newTransactionalIds,
             HeldConnections held) {
         this.clock = context.clock();
@@ -103,7 +100,6 @@ final class ProduceGuard implements AutoCloseable {
         this.waits = waits;
         this.oldProducers = oldProducers;
         this.heap = heap;
-        this.throttles = throttles;
         this.newTransactionalIds = newTransactionalIds;
         this.held = held;
         this.turns = new Turns(context, quota);
@@ -283,7 +279,7 @@ final class ProduceGuard implements AutoCloseable {
         Throttle throttle = held.throttle(user, produce.client(), throttleMs, tellClient, nowMs);
         List<Batch> expected = produce.expectedBack();
         // Before the answer, because the client may send the next batch as soon as it has that.
-        refused.refused(quota.sender(user, produce.client()), expected, nowMs);
+        refused.refused(quota.sender(user, produce.client(), nowMs), expected, nowMs);
         try {
             broker.refuse(produce.request(), errorCode, message, throttle);
         } catch (Throwable e) {
@@ -291,7 +287,7 @@ final class ProduceGuard implements AutoCloseable {
             throw e;
         }
         if (refuse.cause() == Cause.QUOTA) {
-            throttles.add(user, produce.client(), nowMs);
+            quota.logRefusal(user, produce.client(), nowMs);
         } else if (refuse.cause() == Cause.HEAP && produce.isTransactional()) {
             waits.warnOfLoss(user, produce.client(), heap::describeGauge, nowMs);
         }

@@ -2,13 +2,15 @@ package io.tollgate.kafka.guard;
 
 import io.tollgate.Decision;
 import io.tollgate.Principal;
-import io.tollgate.Refusal;
 import io.tollgate.SourceCount;
 import io.tollgate.Tollgate;
+import io.tollgate.TollgateStats;
 import io.tollgate.TollgateTotals;
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
+import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Source;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Context;
@@ -17,31 +19,37 @@ import io.tollgate.kafka.report.TopClients;
 import java.util.List;
 
 /**
- * The quota of new producer IDs per user, as the engine counts it.
+ * The quota of new producer IDs, as the engine counts it. Each user knows its producer IDs. A new
+ * one takes a token from the user's {@link Bucket}, or from one of the {@link ClientBuckets}.
  *
  * <p>The engine refuses the users for whom it has no room. But other users have filled it, so these
  * have no quota until there is room.
  */
 final class ProducerIdQuota implements AutoCloseable {
-    /** The clients that share a part of a user's quota: those at one address, or all. */
+    /** The clients that share a part of a quota, such as those of a user at one address. */
     record Sender(String user, long source) {}
-
-    /** A key that is no producer ID, to ask why a new one would be refused. */
-    private static final long NO_PRODUCER = -1;
 
     private final Tollgate engine;
     private final Users users;
     private final UsersWithoutRoom withoutRoom;
+    private final ClientBuckets clientBuckets;
     private final TopClients clients;
     private final ThrottleLog throttles;
     private final Faults faults;
     private final CurrentMode mode;
     private final boolean sharedBySource;
 
-    ProducerIdQuota(Context context, Tollgate engine, Users users, TopClients clients, ThrottleLog throttles) {
+    ProducerIdQuota(
+            Context context,
+            Tollgate engine,
+            LiveQuotas quotas,
+            Users users,
+            TopClients clients,
+            ThrottleLog throttles) {
         this.engine = engine;
         this.users = users;
         this.withoutRoom = new UsersWithoutRoom(context.settings());
+        this.clientBuckets = new ClientBuckets(context, quotas, clients);
         this.clients = clients;
         this.throttles = throttles;
         this.faults = context.faults();
@@ -77,34 +85,52 @@ final class ProducerIdQuota implements AutoCloseable {
     }
 
     /**
-     * Charges the user for a new producer ID. If the mode throttles nobody, an ID over the quota is
-     * counted and logged, and then remembered, so that each one is counted once.
+     * Charges a client's account for a new producer ID. If the mode throttles nobody, an ID over
+     * the quota is counted and logged, and then remembered, so that each one is counted once.
      *
      * @return 0 if the producer ID may pass; otherwise how long its client has to wait, in
      *     milliseconds
      */
     int charge(String user, Client client, long producerId, long nowMs) {
-        Principal principal = users.principal(user, nowMs);
-        long decision = sharedBySource
-                ? engine.trackFrom(principal, source(client), producerId, nowMs)
-                : engine.track(principal, producerId, nowMs);
+        Bucket bucket = bucket(user, client, nowMs);
+        Account account = bucket.account();
+        long decision = bucket.track(producerId, nowMs);
         countFault(decision);
-        if (Decision.isThrottled(decision) && !isOverQuota(principal, source(client), producerId, nowMs)) {
+        if (Decision.isThrottled(decision) && !bucket.isOverQuota(producerId, nowMs)) {
             withoutRoom.remember(user, producerId, nowMs);
-            countClient(user, client, producerId, false, nowMs);
+            countClient(account, client, producerId, false, nowMs);
             return 0;
         }
-        users.keep(user, principal);
+        if (account.isOfUser()) {
+            users.keep(user, bucket.principal());
+        } else if (!Decision.isThrottled(decision)) {
+            remember(user, producerId, nowMs);
+        }
         boolean isRefused = Decision.isThrottled(decision) && mode.allows(Capability.THROTTLE);
         if (!Decision.isKnown(decision)) {
-            countClient(user, client, producerId, isRefused, nowMs);
+            countClient(account, client, producerId, isRefused, nowMs);
         }
         if (Decision.isThrottled(decision) && !isRefused) {
             remember(user, producerId, nowMs);
-            throttles.add(user, client, nowMs);
+            throttles.add(account, client, nowMs);
             return 0;
         }
         return Decision.retryAfterMs(decision);
+    }
+
+    /** Returns the bucket from which a client pays. */
+    Bucket bucket(String user, Client client, long nowMs) {
+        Bucket own = clientBuckets.find(user, client, source(client), nowMs);
+        return own != null ? own : bucketOfUser(user, source(client), nowMs);
+    }
+
+    private Bucket bucketOfUser(String user, long source, long nowMs) {
+        return new Bucket(Account.ofUser(user), engine, users.principal(user, nowMs), sharedBySource, source);
+    }
+
+    /** Logs that a request was refused for its quota. */
+    void logRefusal(String user, Client client, long nowMs) {
+        throttles.add(bucket(user, client, nowMs).account(), client, nowMs);
     }
 
     /**
@@ -117,16 +143,16 @@ final class ProducerIdQuota implements AutoCloseable {
             return false;
         }
         remember(user, producerId, nowMs);
-        countClient(user, client, producerId, false, nowMs);
+        countClient(bucket(user, client, nowMs).account(), client, producerId, false, nowMs);
         return true;
     }
 
-    private void countClient(String user, Client client, long producerId, boolean isRefused, long nowMs) {
+    private void countClient(Account account, Client client, long producerId, boolean isRefused, long nowMs) {
         boolean isFlood = isRefused
-                ? clients.addRefused(user, producerId, client, nowMs)
-                : clients.add(user, producerId, client, nowMs);
-        if (isFlood) {
-            throttles.addFlood(user, nowMs);
+                ? clients.addRefused(account.name(), producerId, client, nowMs)
+                : clients.add(account.name(), producerId, client, nowMs);
+        if (isFlood && account.isOfUser()) {
+            throttles.addFlood(account.user(), nowMs);
         }
     }
 
@@ -138,30 +164,23 @@ final class ProducerIdQuota implements AutoCloseable {
      *     milliseconds
      */
     int timeToTokenMs(String user, Client client, int ahead, long nowMs) {
-        return (int) Math.min(waitMs(users.principal(user, nowMs), source(client), ahead, nowMs), Integer.MAX_VALUE);
-    }
-
-    private long waitMs(Principal principal, long source, int ahead, long nowMs) {
-        long waitMs = sharedBySource
-                ? engine.waitMsFrom(principal, source, ahead, nowMs)
-                : engine.waitMs(principal, ahead, nowMs);
-        return waitMs > 0 && refusal(principal, source, NO_PRODUCER, nowMs) == Refusal.OVERFLOW ? 0 : waitMs;
+        return (int) Math.min(bucket(user, client, nowMs).waitMs(ahead, nowMs), Integer.MAX_VALUE);
     }
 
     /** How many new producer IDs the user's busiest source could bring now, up to {@code most}. Charges nothing. */
     int atOnce(String user, int most, long nowMs) {
-        Principal principal = users.principal(user, nowMs);
-        List<SourceCount> sources = engine.sources(principal, nowMs);
-        long busiest = sources.isEmpty() ? 0 : sources.get(0).source();
+        List<SourceCount> sources = engine.sources(users.principal(user, nowMs), nowMs);
+        Bucket busiest =
+                bucketOfUser(user, sources.isEmpty() ? 0 : sources.get(0).source(), nowMs);
         int ahead = 0;
-        while (ahead < most && waitMs(principal, busiest, ahead, nowMs) == 0) {
+        while (ahead < most && busiest.waitMs(ahead, nowMs) == 0) {
             ahead++;
         }
         return ahead;
     }
 
-    Sender sender(String user, Client client) {
-        return new Sender(user, source(client));
+    Sender sender(String user, Client client, long nowMs) {
+        return new Sender(user, bucket(user, client, nowMs).source());
     }
 
     /** The number of the client's source: its address, or 0 if all clients of a user are alike. */
@@ -169,23 +188,38 @@ final class ProducerIdQuota implements AutoCloseable {
         return sharedBySource ? Source.of(client.address()) : 0;
     }
 
-    /** Returns whether the engine has refused a producer ID for its quota, and not for room. */
-    private boolean isOverQuota(Principal principal, long source, long producerId, long nowMs) {
-        Refusal refusal = refusal(principal, source, producerId, nowMs);
-        // Without a reason, a token or a place has come since. Only the quota counts its refusals.
-        return refusal == Refusal.QUOTA
-                || refusal == Refusal.NONE && engine.stats(principal, nowMs).throttled() > 0;
-    }
-
-    private Refusal refusal(Principal principal, long source, long producerId, long nowMs) {
-        return sharedBySource
-                ? engine.refusal(principal, source, producerId, nowMs)
-                : engine.refusal(principal, producerId, nowMs);
-    }
-
-    /** Returns the counts of all users, including those without room. */
+    /** Returns the counts of all users, including those without room, and of all client IDs. */
     TollgateTotals totals(long nowMs) {
-        return withoutRoom.addTo(engine.totals(nowMs), nowMs);
+        TollgateTotals totals = engine.totals(nowMs);
+        TollgateStats main = totals.stats();
+        TollgateStats remembered = withoutRoom.totals(nowMs);
+        TollgateStats charged = clientBuckets.totals(nowMs);
+        TollgateStats sum = new TollgateStats(
+                main.known() + remembered.known(),
+                main.admitted() + charged.admitted(),
+                main.throttled() + charged.throttled(),
+                main.reRecorded() + remembered.reRecorded(),
+                main.ghostHits(),
+                main.livePids() + remembered.livePids(),
+                main.layers(),
+                main.bytes(),
+                main.fill(),
+                main.falsePositiveRate(),
+                main.ratePerHour() + charged.ratePerHour(),
+                main.tokens(),
+                main.quotaPerHour());
+        return new TollgateTotals(
+                sum,
+                totals.principals(),
+                totals.overflowInterns(),
+                totals.evictedLayers(),
+                totals.memoryBytes(),
+                totals.timeJumps());
+    }
+
+    /** Lets JMX follow the changes of quotas for client IDs, also if those clients are silent. */
+    void sweepClients(long nowMs) {
+        clientBuckets.sweep(nowMs);
     }
 
     /** Drops the idle users, and frees the memory of expired producer IDs. */
@@ -198,6 +232,7 @@ final class ProducerIdQuota implements AutoCloseable {
     @Override
     public void close() {
         withoutRoom.close();
+        clientBuckets.close();
     }
 
     private void countFault(long decision) {

@@ -8,7 +8,6 @@ import io.tollgate.kafka.broker.TransactionAdapter;
 import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Requester;
-import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.seen.OldProducers;
 
 /**
@@ -53,7 +52,6 @@ final class TransactionGuard {
     private final TransactionalWaits waits;
     private final OldProducers oldProducers;
     private final HeapGuard heap;
-    private final ThrottleLog throttles;
     private final NewTransactionalIds newIds;
     private final HeldConnections held;
 
@@ -63,7 +61,6 @@ final class TransactionGuard {
             TransactionalWaits waits,
             OldProducers oldProducers,
             HeapGuard heap,
-            ThrottleLog throttles,
             NewTransactionalIds newIds,
             HeldConnections held) {
         this.broker = broker;
@@ -72,7 +69,6 @@ final class TransactionGuard {
         this.waits = waits;
         this.oldProducers = oldProducers;
         this.heap = heap;
-        this.throttles = throttles;
         this.newIds = newIds;
         this.held = held;
     }
@@ -84,7 +80,7 @@ final class TransactionGuard {
             return false;
         }
         String user = broker.user(request);
-        Client client = broker.client(request);
+        Client client = broker.client(request).asTransactional();
         Requester requester = heap.requester(request, user, client, quota.source(client), true);
         short errorCode = RefusalCode.COORDINATOR_LOAD_IN_PROGRESS;
         int throttleMs = heap.waitMsForTransactionalId(requester, transactionalId, nowMs);
@@ -118,7 +114,7 @@ final class TransactionGuard {
         if (!heap.limitsOpenings() || transactions.presence(request) == Presence.NOT_LED) {
             return false;
         }
-        Client client = broker.client(request);
+        Client client = broker.client(request).asTransactional();
         Requester requester = new Requester(broker.user(request), client, quota.source(client), true);
         int throttleMs = heap.openInCoordinator(requester, transactions.openings(request), nowMs);
         return throttleMs > 0
@@ -142,7 +138,7 @@ final class TransactionGuard {
             return false;
         }
         newIds.rememberPaid(user, nowMs);
-        Client client = broker.client(request);
+        Client client = broker.client(request).asTransactional();
         Requester requester = heap.requester(request, user, client, quota.source(client), true);
         NewEntries entry = heap.entryAtCoordinator();
         int throttleMs = heap.waitMs(requester, entry, nowMs);
@@ -165,7 +161,7 @@ final class TransactionGuard {
         Throttle throttle = held.throttle(user, client, waitMs, tellClient, nowMs);
         transactions.refuse(request, errorCode, cause.message(user, throttleMs), throttle);
         if (cause == Cause.QUOTA) {
-            throttles.add(user, client, nowMs);
+            quota.logRefusal(user, client, nowMs);
         } else {
             waits.warnOfLoss(user, client, heap::describeGauge, nowMs);
         }

@@ -73,7 +73,7 @@ final class TransactionalWaits {
      * @param leastMs of a single refusal, unless the wait ends sooner
      */
     int charge(String user, Client client, long key, int timeoutMs, int leastMs, long nowMs) {
-        Sender sender = quota.sender(user, client);
+        Sender sender = quota.sender(user, client, nowMs);
         long leftMs = longestMs(timeoutMs);
         if (mode.allows(Capability.THROTTLE) && quota.timeToTokenMs(user, client, 0, nowMs) > 0) {
             leftMs = endMs(sender, key, nowMs + leftMs, nowMs) - nowMs;
@@ -122,7 +122,8 @@ final class TransactionalWaits {
         passed.incrementAndGet();
         if (isDue(nextPassLineMs, nowMs)) {
             AgentLog.warn((key < 0 ? "Tollgate lets a new transactional ID pass" : "Tollgate lets a transaction pass")
-                    + " over the quota of user " + user + ": " + ClientGroup.nameOf(client) + " waits for at most "
+                    + " over the quota of " + quota.bucket(user, client, nowMs).account() + ": "
+                    + ClientGroup.nameOf(client) + " waits for at most "
                     + longestMs(timeoutMs) + " ms, so that no open transaction of it times out. Let the client use"
                     + " its transactional IDs again, or raise the quota. For an hour, further ones are only counted"
                     + " (JMX kafka.server:type=ProducerIds, attribute UnchargedTransactionalIds)");

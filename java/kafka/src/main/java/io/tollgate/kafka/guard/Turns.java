@@ -59,7 +59,8 @@ final class Turns {
             return throttleMs;
         }
         int intervalMs = Math.max(0, quota.timeToTokenMs(user, client, 1, nowMs) - tokenMs);
-        long turnMs = nextTurnMs(user, quota.source(client), Math.max(1, tokenMs), intervalMs, nowMs);
+        Bucket bucket = quota.bucket(user, client, nowMs);
+        long turnMs = nextTurnMs(bucket.account().name(), bucket.source(), Math.max(1, tokenMs), intervalMs, nowMs);
         if (turnMs < 0) {
             return throttleMs;
         }

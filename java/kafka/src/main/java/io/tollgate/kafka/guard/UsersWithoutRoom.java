@@ -5,7 +5,6 @@ import io.tollgate.Principal;
 import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
 import io.tollgate.TollgateStats;
-import io.tollgate.TollgateTotals;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.log.AgentLog;
@@ -57,31 +56,9 @@ final class UsersWithoutRoom implements AutoCloseable {
         return engine.keyOf(user) + producerId;
     }
 
-    /** Returns the main engine's totals, with the calls and producer IDs of these users added. */
-    TollgateTotals addTo(TollgateTotals totals, long nowMs) {
-        TollgateStats main = totals.stats();
-        TollgateStats own = engine.totals(nowMs).stats();
-        TollgateStats sum = new TollgateStats(
-                main.known() + own.known(),
-                main.admitted(),
-                main.throttled(),
-                main.reRecorded() + own.reRecorded(),
-                main.ghostHits(),
-                main.livePids() + own.livePids(),
-                main.layers(),
-                main.bytes(),
-                main.fill(),
-                main.falsePositiveRate(),
-                main.ratePerHour(),
-                main.tokens(),
-                main.quotaPerHour());
-        return new TollgateTotals(
-                sum,
-                totals.principals(),
-                totals.overflowInterns(),
-                totals.evictedLayers(),
-                totals.memoryBytes(),
-                totals.timeJumps());
+    /** Returns the sums of these users. */
+    TollgateStats totals(long nowMs) {
+        return engine.totals(nowMs).stats();
     }
 
     void sweep(long nowMs) {

@@ -12,6 +12,9 @@ import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
+import io.tollgate.kafka.report.Suspect;
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -54,6 +57,7 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("HeapTopKind", budget.diagnostics::topKind);
         beans.attribute("HeapTopTopic", budget.diagnostics::topTopic);
         beans.attribute("HeapTopClient", budget.diagnostics::topClient);
+        beans.attribute("HeapTopSource", budget.diagnostics::topSource);
         beans.attribute("HeapFix", budget.diagnostics::fix);
         beans.attribute("PackedEntries", budget.usage::packedEntries);
         beans.attribute("PackedTransactionalIds", () -> budget.usage.ids().packed());
@@ -91,6 +95,16 @@ public final class BudgetMember implements AutoCloseable {
     /** Returns the guard that this broker's requests ask before they add producer state. */
     public HeapGuard guard() {
         return guard;
+    }
+
+    /**
+     * Returns the application that has added most entries lately, if it may be a leak. It may if
+     * the broker packs entries, or if its user has brought many new producer IDs.
+     */
+    public Optional<Suspect> possibleLeak(Predicate<String> hasManyIds) {
+        return budget.diagnostics
+                .topClientOfEntries()
+                .filter(suspect -> budget.usage.packedEntries() > 0 || hasManyIds.test(suspect.user()));
     }
 
     public void start(Settings settings) {

@@ -20,7 +20,7 @@ final class Hooks {
             case QUOTA_NAME -> List.of(new QuotaNameHook());
             case QUOTA_VALUES -> List.of(new QuotaValueHook());
             case KRAFT_QUOTAS -> List.of(new KraftQuotaHook());
-            case ZOOKEEPER_QUOTAS -> List.of(new ZooKeeperQuotaHook());
+            case ZOOKEEPER_QUOTAS -> List.of(new ZooKeeperQuotaHook(), new ZooKeeperEntityHook());
             case OLD_PRODUCERS -> List.of(new NewEntryHook(), new LogManagerHook());
             case HEAP_BUDGET -> List.of(new ProducerStateHook(), new LogHook(), new ReplayHook());
             case EXPIRED_PRODUCERS -> List.of(new ExpiryHook());

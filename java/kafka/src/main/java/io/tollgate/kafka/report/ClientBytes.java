@@ -1,5 +1,6 @@
 package io.tollgate.kafka.report;
 
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -45,7 +46,7 @@ public final class ClientBytes {
         Counts before = counts.get(key);
         Periods periods = before == null ? new Periods(nowMs, dropped) : before.periods;
         periods.advance(periodMs, nowMs);
-        periods.add(client, bytes, nowMs);
+        periods.add(client, bytes);
         counts.put(key, new Counts(periods, periodMs), periods.bytes());
     }
 
@@ -63,6 +64,12 @@ public final class ClientBytes {
     public String describe(String kind, String user, long nowMs) {
         Counts found = counts.get(key(kind, user));
         return found == null ? "" : found.at(nowMs).topCause();
+    }
+
+    /** Returns the application that {@link #describe} names, if it names one by its client ID. */
+    public Optional<Suspect> suspect(String kind, String user, long nowMs) {
+        return Optional.ofNullable(counts.get(key(kind, user)))
+                .flatMap(found -> found.at(nowMs).suspect(user, Long.MAX_VALUE));
     }
 
     /** Removes the counts to which nothing was added in the current period or the previous one. */

@@ -14,6 +14,9 @@ import java.util.regex.Pattern;
  */
 public record ClientGroup(String idPattern, String library) {
     static final int TEXT = 80;
+    /** The end of a text that was longer than {@value #TEXT} characters. */
+    static final String CUT = "…";
+
     static final ClientGroup ANY = new ClientGroup("*", "");
 
     private static final String UUID = "\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}";
@@ -78,6 +81,10 @@ public record ClientGroup(String idPattern, String library) {
             return text;
         }
         boolean splitsPair = Character.isHighSurrogate(text.charAt(TEXT - 2));
-        return text.substring(0, splitsPair ? TEXT - 2 : TEXT - 1) + "…";
+        return text.substring(0, splitsPair ? TEXT - 2 : TEXT - 1) + CUT;
+    }
+
+    static boolean isCut(String text) {
+        return text.length() >= TEXT - 1 && text.endsWith(CUT);
     }
 }

@@ -29,18 +29,13 @@ final class GroupCounts {
     /** The addresses and client IDs of one group, counted since the group got its counter. */
     static final class Members {
         private final ClientGroup group;
-        private final long sinceMs;
         private final Addresses addresses = new Addresses();
         private final HeavyHitters<String, Void> ids = new HeavyHitters<>(MAX_IDS);
+        /** The weight of its transactional producers, less that of its other producers. */
+        private long transactionalLead;
 
-        private Members(Member first, long sinceMs) {
+        private Members(Member first) {
             this.group = first.group();
-            this.sinceMs = sinceMs;
-        }
-
-        /** Returns the time at which the group got its counter, in milliseconds. */
-        long sinceMs() {
-            return sinceMs;
         }
 
         Addresses addresses() {
@@ -53,9 +48,20 @@ final class GroupCounts {
          * example.
          */
         String name(String addressText) {
-            String id = ids.heaviest().get(0).key();
-            String name = group.name(addressText, ids.size() == 1 ? id : group.idPattern());
-            return hasExample() ? name + " such as " + ClientGroup.quote(id) : name;
+            String name = group.name(addressText, idOrPattern());
+            return hasExample() ? name + " such as " + ClientGroup.quote(heaviestId()) : name;
+        }
+
+        private String heaviestId() {
+            return ids.heaviest().get(0).key();
+        }
+
+        private String idOrPattern() {
+            return ids.size() == 1 ? heaviestId() : group.idPattern();
+        }
+
+        Suspect asSuspectOf(String user) {
+            return new Suspect(user, idOrPattern(), heaviestId(), transactionalLead > 0);
         }
 
         /**
@@ -114,13 +120,14 @@ final class GroupCounts {
      * Adds {@code weight} to a client's group, and returns a lower bound of that group's total
      * weight.
      */
-    long add(Member member, long weight, long nowMs) {
+    long add(Member member, long weight) {
         if (wouldDrop(member.group())) {
             dropped.increment();
         }
-        Counter<ClientGroup, Members> counter = groups.add(member.group(), weight, () -> new Members(member, nowMs));
+        Counter<ClientGroup, Members> counter = groups.add(member.group(), weight, () -> new Members(member));
         Members members = counter.value();
         members.ids.add(member.id(), weight, () -> null);
+        members.transactionalLead += member.isTransactional() ? weight : -weight;
         if (members.addresses.add(member.address(), weight)) {
             dropped.increment();
         }
@@ -141,7 +148,7 @@ final class GroupCounts {
         }
         Members members = groups.counters().get(0).value();
         InetAddress address = members.addresses.only();
-        return address == null ? null : new Member(members.group, "", address);
+        return address == null ? null : Member.anyAt(members.group, address);
     }
 
     long bytes() {

@@ -10,7 +10,7 @@ import java.net.InetAddress;
  *
  * @param id the client's {@code client.id}, truncated
  */
-public record Member(ClientGroup group, String id, InetAddress address) {
+public record Member(ClientGroup group, String id, InetAddress address, boolean isTransactional) {
     private record Cached(Client client, Member member) {}
 
     /**
@@ -22,14 +22,25 @@ public record Member(ClientGroup group, String id, InetAddress address) {
     public static Member of(Client client) {
         Cached cached = latest;
         if (cached == null || !cached.client.equals(client)) {
-            cached = new Cached(client, new Member(ClientGroup.of(client), ClientGroup.idOf(client), client.address()));
+            cached = new Cached(
+                    client,
+                    new Member(
+                            ClientGroup.of(client),
+                            ClientGroup.idOf(client),
+                            client.address(),
+                            client.isTransactional()));
             latest = cached;
         }
         return cached.member;
     }
 
+    /** Returns what all clients of a group at one address have in common. */
+    static Member anyAt(ClientGroup group, InetAddress address) {
+        return new Member(group, "", address, false);
+    }
+
     /** Returns the same client as a member of the group {@code wider}. */
     Member in(ClientGroup wider) {
-        return new Member(wider, id, address);
+        return new Member(wider, id, address, isTransactional);
     }
 }

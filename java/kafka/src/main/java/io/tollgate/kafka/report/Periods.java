@@ -42,11 +42,11 @@ final class Periods {
      * @return a lower bound of the weight of the client's application in the current period, or 0
      *     if the client is unknown
      */
-    long add(Member member, long weight, long nowMs) {
+    long add(Member member, long weight) {
         if (both != current) {
-            both.add(member, weight, nowMs);
+            both.add(member, weight);
         }
-        return current.add(member, weight, nowMs);
+        return current.add(member, weight);
     }
 
     Tally current() {

@@ -3,10 +3,9 @@ package io.tollgate.kafka.report;
 import io.tollgate.kafka.report.GroupCounts.Members;
 import io.tollgate.kafka.report.HeavyHitters.Counter;
 import java.util.List;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Counts new producer IDs or bytes of state by client group, and describes the largest groups for
@@ -63,7 +62,7 @@ final class Tally {
      * @return a lower bound of the weight of the client's group, by pattern or by first word,
      *     whichever is greater. It is 0 for an unknown client
      */
-    long add(Member member, long weight, long nowMs) {
+    long add(Member member, long weight) {
         if (member == null) {
             total += weight;
             unknownWeight += weight;
@@ -76,13 +75,13 @@ final class Tally {
             weightBeforeFallback = total - unknownWeight;
         }
         total += weight;
-        long ofPattern = byPattern.add(member, weight, nowMs);
+        long ofPattern = byPattern.add(member, weight);
         if (byFirstWord == null) {
             return ofPattern;
         }
         randomIds.add(member);
-        byAddress.add(member.in(ClientGroup.ANY), weight, nowMs);
-        long ofFirstWord = byFirstWord.add(member.in(member.group().byFirstWord()), weight, nowMs);
+        byAddress.add(member.in(ClientGroup.ANY), weight);
+        long ofFirstWord = byFirstWord.add(member.in(member.group().byFirstWord()), weight);
         return Math.max(ofPattern, ofFirstWord);
     }
 
@@ -109,6 +108,21 @@ final class Tally {
      */
     String topCause() {
         return causes(Long.MAX_VALUE, 1);
+    }
+
+    /**
+     * Returns the group that {@link #causes(long)} names first, unless only its address stands out.
+     *
+     * @param user the user whose clients this tally counts
+     */
+    Optional<Suspect> suspect(String user, long floodWeight) {
+        GroupCounts counts = bestGrouping(floodWeight);
+        if (counts == byAddress) {
+            return Optional.empty();
+        }
+        return largeGroups(counts, floodWeight).stream()
+                .findFirst()
+                .map(group -> group.value().asSuspectOf(user));
     }
 
     private String causes(long floodWeight, int listed) {
@@ -165,24 +179,6 @@ final class Tally {
         long unseen = share.atMost() - share.atLeast();
         String addresses = members.addresses().blame(total, unseen, isOneApplication);
         return share + " from " + members.name(addresses) + members.shareOfExample(total, unseen);
-    }
-
-    /**
-     * Returns the average weight per hour since this tally started. If a group with a weight of at
-     * least {@code floodWeight} has a higher rate, returns that group's rate instead. The overall
-     * average would understate a flood that began late.
-     */
-    double perHour(long floodWeight, long nowMs) {
-        return Stream.of(byPattern, byFirstWord, byAddress)
-                .filter(Objects::nonNull)
-                .flatMap(counts -> counts.heaviest().stream())
-                .filter(group -> group.atLeast() >= floodWeight)
-                .map(group -> rate(group.atLeast(), nowMs - group.value().sinceMs()))
-                .reduce(rate(total, nowMs - startMs), Math::max);
-    }
-
-    private static double rate(long weight, long withinMs) {
-        return weight * 3_600_000.0 / Math.max(withinMs, 1_000);
     }
 
     /**

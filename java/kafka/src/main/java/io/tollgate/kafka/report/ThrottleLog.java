@@ -1,15 +1,13 @@
 package io.tollgate.kafka.report;
 
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
-import java.math.BigDecimal;
-import java.math.MathContext;
-import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -23,7 +21,7 @@ import java.util.stream.Stream;
  * Writes who is throttled into the broker's log. A user's first throttled request is logged at
  * once, and after that at most one line per minute. The line has the number of requests since the
  * last one, the quota, the command that raises it, the user's {@link TopClients}, and its
- * {@link WaitingClients}.
+ * {@link WaitingClients}. Clients with a quota of their own count as one more user here.
  *
  * <p>Bounds: each minute at most {@value #LINES} users get a line, those with the most requests
  * first, and one more line sums up the others. It keeps as many users as may have a quota, and only
@@ -46,6 +44,7 @@ public final class ThrottleLog {
     private static final class User {
         private static final long REMOVED = Long.MIN_VALUE;
 
+        private final Account account;
         /** Requests that are in no line yet, or {@link #REMOVED}. */
         private final AtomicLong unlogged = new AtomicLong(1);
 
@@ -55,7 +54,8 @@ public final class ThrottleLog {
         /** The quota at that time. */
         private volatile LiveQuotas.InForce quota;
 
-        User(long nowMs, LiveQuotas.InForce quota) {
+        User(Account account, long nowMs, LiveQuotas.InForce quota) {
+            this.account = account;
             nextLineMs = new AtomicLong(nowMs);
             sinceMs = nowMs;
             this.quota = quota;
@@ -91,7 +91,8 @@ public final class ThrottleLog {
     private final CurrentMode mode;
     private final LiveQuotas quotas;
     private final TopClients clients;
-    private final RaiseCommand raise;
+    private final QuotaCommand raise;
+    private final StopAdvice stopAdvice;
     private final Faults faults;
     private final int maxUsers;
     private final WaitingClients waiting = new WaitingClients();
@@ -105,11 +106,12 @@ public final class ThrottleLog {
     private long minuteEndsMs = MINUTE_MS;
 
     /** In the modes pack and observe nobody is throttled, and the lines say who would have been. */
-    public ThrottleLog(Context context, LiveQuotas quotas, TopClients clients, RaiseCommand raise) {
+    public ThrottleLog(Context context, LiveQuotas quotas, TopClients clients, QuotaCommand raise) {
         this.mode = context.mode();
         this.quotas = quotas;
         this.clients = clients;
         this.raise = raise;
+        this.stopAdvice = new StopAdvice(mode, quotas, raise);
         this.faults = context.faults();
         this.maxUsers = context.settings().maxUsers();
         context.beans().attribute("DroppedClientCounts", () -> clients.dropped() + waiting.dropped());
@@ -117,23 +119,23 @@ public final class ThrottleLog {
     }
 
     /** A request of the user was throttled, or would have been. */
-    public void add(String userName, Client client, long nowMs) {
+    public void add(Account account, Client client, long nowMs) {
         if (mode.allows(Capability.THROTTLE)) {
             refused.incrementAndGet();
         }
         try {
-            waiting.add(userName, client, nowMs);
+            waiting.add(account.name(), client);
         } catch (Throwable e) {
             faults.add(e);
         }
-        add(userName, nowMs);
+        add(account, nowMs);
     }
 
-    void add(String userName, long nowMs) {
+    void add(Account account, long nowMs) {
         try {
-            User known = users.get(userName);
+            User known = users.get(account.name());
             if (known == null || !known.count()) {
-                addFirst(userName, nowMs);
+                addFirst(account, nowMs);
             }
         } catch (Throwable e) {
             faults.add(e);
@@ -142,37 +144,37 @@ public final class ThrottleLog {
 
     /**
      * One of the user's applications creates producers in a loop. Only a user without a quota needs
-     * a line. The client may need them all, as Flink does. So the proposed quota is above its rate.
+     * a line.
      */
     public void addFlood(String userName, long nowMs) {
         if (Double.isNaN(quotas.of(userName).perHour())) {
-            double perHour = new BigDecimal(clients.perHour(userName, nowMs))
-                    .round(new MathContext(2, RoundingMode.UP))
-                    .doubleValue();
-            AgentLog.warn("Tollgate sees a flood of new producer IDs from user " + userName
-                    + ", who has no quota. It brought "
-                    + clients.describe(userName, nowMs)
-                    + ". They fill the broker's heap. Let the client reuse producers and transactional IDs,"
-                    + " or set a quota"
-                    + raise.how(userName, perHour));
+            warnOfFlood("user " + userName + ", who has no quota. It", userName, nowMs);
         }
     }
 
     /** An application may have a user for each pod. A quota for each user hardly slows it. */
     private void warnOfSpreadFlood(long nowMs) {
         if (clients.takeSpreadFlood(nowMs)) {
-            AgentLog.warn("Tollgate sees a flood of new producer IDs from several users. Together they brought "
-                    + clients.describe(TopClients.ALL_USERS, nowMs)
-                    + ". They fill the broker's heap. Let the client reuse producers and transactional IDs");
+            warnOfFlood("several users. Together they", TopClients.ALL_USERS, nowMs);
         }
     }
 
-    private void addFirst(String userName, long nowMs) {
+    private void warnOfFlood(String who, String userName, long nowMs) {
+        AgentLog.warn("Tollgate sees a flood of new producer IDs from " + who + " brought "
+                + clients.describe(userName, nowMs) + ". Let the client reuse producers and transactional IDs"
+                + clients.suspect(userName, nowMs)
+                        .flatMap(stopAdvice::of)
+                        .map(stop -> ". " + stop.effect() + ". Run: " + stop.command())
+                        .orElse(""));
+    }
+
+    private void addFirst(Account account, long nowMs) {
+        String userName = account.name();
         if (users.size() >= maxUsers) {
             othersUnlogged.incrementAndGet();
             return;
         }
-        User added = new User(nowMs, quotas.of(userName));
+        User added = new User(account, nowMs, quotas.of(account));
         User other;
         while ((other = users.putIfAbsent(userName, added)) != null) {
             if (other.count()) {
@@ -224,7 +226,10 @@ public final class ThrottleLog {
 
     /** The users that were throttled within the last minute or two. */
     public Stream<String> recentUsers() {
-        return users.keySet().stream();
+        return users.values().stream()
+                .map(user -> user.account)
+                .filter(Account::isOfUser)
+                .map(Account::user);
     }
 
     /** Users in the map. */
@@ -258,7 +263,7 @@ public final class ThrottleLog {
             // Another thread has just logged them.
             return;
         }
-        LiveQuotas.InForce quota = quotas.of(userName);
+        LiveQuotas.InForce quota = quotas.of(user.account);
         boolean isChanged = !quota.equals(user.quota);
         user.quota = quota;
         String counted =
@@ -270,18 +275,18 @@ public final class ThrottleLog {
             tried += (mode.allows(Capability.THROTTLE) ? ". Waiting: " : ". Would wait: ") + waiters;
         }
         if (Double.isNaN(quota.perHour())) {
-            write("user " + userName + counted + tried + ". Meanwhile its quota was removed");
+            write(user.account + counted + tried + ". Meanwhile its quota was removed");
             return;
         }
         String terms = AgentLog.plain(quota.perHour()) + " new producer IDs per hour (" + quota.from() + ")";
         if (isChanged) {
             // Perhaps nobody exceeds the new quota, so it would be wrong to name that one.
-            write("user " + userName + counted + tried + ". Meanwhile its quota was changed to " + terms);
+            write(user.account + counted + tried + ". Meanwhile its quota was changed to " + terms);
         } else {
-            write("user " + userName + counted + ". It exceeded its quota of " + terms + tried
+            write(user.account + counted + ". It exceeded its quota of " + terms + tried
                     + ". Let the client reuse producers and transactional IDs, or "
                     + (quotas.isAvailable()
-                            ? "raise the quota" + raise.how(userName, quota.perHour())
+                            ? "raise the quota" + raise.toRaise(user.account, quota.perHour())
                             : "raise " + Setting.RATE.key + " with kafka-configs.sh --entity-type brokers"));
         }
     }

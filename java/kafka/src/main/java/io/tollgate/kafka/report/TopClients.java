@@ -2,6 +2,7 @@ package io.tollgate.kafka.report;
 
 import io.tollgate.kafka.broker.Client;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -53,8 +54,8 @@ public final class TopClients {
         }
 
         /** @return true once a period, if there is a flood */
-        boolean add(Member member, long nowMs) {
-            long ofGroup = periods.add(member, 1, nowMs);
+        boolean add(Member member) {
+            long ofGroup = periods.add(member, 1);
             boolean groupFloods =
                     ofGroup >= FLOOD && Portion.exact(ofGroup, count()).isLarge();
             // From here on, the counters' error could hide a flood.
@@ -96,9 +97,9 @@ public final class TopClients {
             return false;
         }
         allUsers = orNew(ALL_USERS, nowMs);
-        allUsers.add(member, nowMs);
+        allUsers.add(member);
         NewIds ids = orNew(user, nowMs);
-        boolean isFirstFlood = ids.add(member, nowMs);
+        boolean isFirstFlood = ids.add(member);
         users.put(user, ids, ids.periods.bytes());
         return isFirstFlood;
     }
@@ -147,9 +148,14 @@ public final class TopClients {
         return users.values().allMatch(user -> user.advance(nowMs).count() < FLOOD);
     }
 
-    /** The user's new producer IDs per hour, or those of a flood that began later, if more. */
-    synchronized double perHour(String user, long nowMs) {
-        return orNew(user, nowMs).periods.current().perHour(FLOOD, nowMs);
+    /** The application that {@link #describe} names first. */
+    synchronized Optional<Suspect> suspect(String user, long nowMs) {
+        return orNew(user, nowMs).periods.both().suspect(user, FLOOD);
+    }
+
+    /** Whether the user, or {@link #ALL_USERS}, has lately brought enough for a flood. */
+    public synchronized boolean hasMany(String user, long nowMs) {
+        return orNew(user, nowMs).count() >= FLOOD;
     }
 
     /** The client that brought all of the user's producer IDs; null if there are several. */

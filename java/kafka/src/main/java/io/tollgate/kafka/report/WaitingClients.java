@@ -21,16 +21,16 @@ final class WaitingClients {
     private final LongAdder dropped = new LongAdder();
     private final RecentUsers<GroupCounts> users = new RecentUsers<>(MOST_BYTES, dropped);
 
-    void add(String user, Client client, long nowMs) {
-        add(user, Member.of(client), nowMs);
+    void add(String user, Client client) {
+        add(user, Member.of(client));
     }
 
-    private synchronized void add(String user, Member member, long nowMs) {
+    private synchronized void add(String user, Member member) {
         GroupCounts refusals = users.get(user);
         if (refusals == null) {
             refusals = new GroupCounts(GROUPS, dropped);
         }
-        refusals.add(member, 1, nowMs);
+        refusals.add(member, 1);
         users.put(user, refusals, refusals.bytes());
     }
 

@@ -15,6 +15,7 @@ import java.util.function.Consumer;
 public abstract class FakeBroker implements BrokerAdapter {
     public final Map<String, Object> properties = new HashMap<>();
     public String software = "librdkafka";
+    public String clientId = "rdkafka";
     public int version = 9;
     public int bytes = 100;
     public boolean isTransactional;
@@ -41,7 +42,7 @@ public abstract class FakeBroker implements BrokerAdapter {
 
     @Override
     public Client client(Object request) {
-        return new Client(InetAddress.getLoopbackAddress(), "CLIENT", "rdkafka", software, "2.16.0");
+        return new Client(InetAddress.getLoopbackAddress(), "CLIENT", clientId, software, "2.16.0");
     }
 
     @Override

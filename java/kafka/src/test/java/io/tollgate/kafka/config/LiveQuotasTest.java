@@ -309,17 +309,16 @@ class LiveQuotasTest {
     }
 
     @Test
-    void a_quota_with_a_client_id_is_ignored_with_one_line() throws Exception {
+    void a_stored_quota_for_the_default_client_id_is_ignored_with_one_line() throws Exception {
         attach();
         for (int i = 0; i < 2; i++) {
-            quotas.ignore("ClientIdEntity(app)", 3.0);
+            quotas.ignore("DefaultClientIdEntity", 3.0);
         }
         assertEquals(
-                List.of("Tollgate ignores producer_ids_rate of ClientIdEntity(app):"
-                        + " a client ID cannot have this quota. Set it for a user or for the default user"),
+                List.of("Tollgate ignores producer_ids_rate of DefaultClientIdEntity: " + LiveQuotas.NO_DEFAULT_CLIENT),
                 lines.soFar());
-        quotas.ignore("ClientIdEntity(app)", null);
-        quotas.ignore("ClientIdEntity(app)", 3.0);
+        quotas.ignore("DefaultClientIdEntity", null);
+        quotas.ignore("DefaultClientIdEntity", 3.0);
         assertEquals(2, lines.soFar().size());
         assertEquals(10, admits("app"));
     }

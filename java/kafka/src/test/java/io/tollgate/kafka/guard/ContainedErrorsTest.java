@@ -3,11 +3,12 @@ package io.tollgate.kafka.guard;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.report.Context;
-import io.tollgate.kafka.report.RaiseCommand;
+import io.tollgate.kafka.report.QuotaCommand;
 import io.tollgate.kafka.report.ThrottleLog;
 import java.util.List;
 import java.util.Map;
@@ -55,8 +56,8 @@ class ContainedErrorsTest extends QuotaRig {
 
     @Test
     void an_error_in_the_report_of_a_raised_quota_does_not_reach_kafka() throws Exception {
-        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new RaiseCommand(Map::of));
-        throttles.add("alice", client(1), nowMs);
+        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new QuotaCommand(Map::of));
+        throttles.add(Account.ofUser("alice"), client(1), nowMs);
         new RaiseLog(context, quota, throttles)
                 .raised(
                         user -> {

@@ -17,7 +17,7 @@ import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
-import io.tollgate.kafka.report.RaiseCommand;
+import io.tollgate.kafka.report.QuotaCommand;
 import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.report.TopClients;
 import java.lang.management.ManagementFactory;
@@ -69,8 +69,8 @@ class DelayedRequestsTest {
         faults = context.faults();
         beans = context.beans();
         Users users = new Users(context, engine, clients);
-        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new RaiseCommand(Map::of));
-        quota = new ProducerIdQuota(context, engine, users, clients, throttles);
+        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new QuotaCommand(Map::of));
+        quota = new ProducerIdQuota(context, engine, new LiveQuotas(), users, clients, throttles);
         held = new HeldConnections(context, HeldConnectionsTest.limits(100_000, 100_000));
         delayed = new DelayedRequests(context, broker, quota, users, held, (request, throttleMs) -> {
             assertTrue(throttleMs > 0);

@@ -10,7 +10,7 @@ import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.report.Context;
-import io.tollgate.kafka.report.RaiseCommand;
+import io.tollgate.kafka.report.QuotaCommand;
 import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.report.TopClients;
 import java.net.InetAddress;
@@ -38,8 +38,8 @@ public final class GuardRaces {
         try (Tollgate engine = settings.engine(1)) {
             TopClients clients = new TopClients();
             Users users = new Users(context, engine, clients);
-            ThrottleLog lines = new ThrottleLog(context, new LiveQuotas(), clients, new RaiseCommand(Map::of));
-            ProducerIdQuota quota = new ProducerIdQuota(context, engine, users, clients, lines);
+            ThrottleLog lines = new ThrottleLog(context, new LiveQuotas(), clients, new QuotaCommand(Map::of));
+            ProducerIdQuota quota = new ProducerIdQuota(context, engine, new LiveQuotas(), users, clients, lines);
             HeldConnections held = new HeldConnections(context, HeldConnectionsTest.limits(100, 100));
             DelayedRequests delayed = new DelayedRequests(
                     context, broker, quota, users, held, (request, throttleMs) -> broker.resubmitted.add(request));

@@ -7,7 +7,7 @@ import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.report.Context;
-import io.tollgate.kafka.report.RaiseCommand;
+import io.tollgate.kafka.report.QuotaCommand;
 import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.report.TopClients;
 import java.net.InetAddress;
@@ -30,9 +30,9 @@ abstract class QuotaRig {
         Settings settings = Settings.read(Map.of(Setting.RATE.key, Integer.toString(perHour), Setting.BURST.key, "0"));
         context = Context.of(settings);
         engine = settings.engine();
-        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new RaiseCommand(Map::of));
+        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new QuotaCommand(Map::of));
         users = new Users(context, engine, clients);
-        quota = new ProducerIdQuota(context, engine, users, clients, throttles);
+        quota = new ProducerIdQuota(context, engine, new LiveQuotas(), users, clients, throttles);
         for (long id = Long.MAX_VALUE; quota.timeToTokenMs("alice", client(1), 0, nowMs) == 0; id--) {
             quota.charge("alice", client(1), id, nowMs);
         }

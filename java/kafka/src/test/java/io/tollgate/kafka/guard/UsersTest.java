@@ -18,7 +18,7 @@ import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
 import io.tollgate.kafka.report.Contexts;
-import io.tollgate.kafka.report.RaiseCommand;
+import io.tollgate.kafka.report.QuotaCommand;
 import io.tollgate.kafka.report.ThrottleLog;
 import io.tollgate.kafka.report.TopClients;
 import java.lang.management.ManagementFactory;
@@ -47,9 +47,10 @@ class UsersTest {
     private final ProducerIdQuota quota = new ProducerIdQuota(
             context,
             engine,
+            new LiveQuotas(),
             users,
             new TopClients(),
-            new ThrottleLog(context, new LiveQuotas(), new TopClients(), new RaiseCommand(Map::of)));
+            new ThrottleLog(context, new LiveQuotas(), new TopClients(), new QuotaCommand(Map::of)));
 
     @AfterEach
     void close() {

@@ -231,7 +231,7 @@ class QuotaHooksTest {
         CONFIG + ", Tollgate cannot make the quota producer_ids_rate known to Kafka,"
                 + " 'It cannot be set, and producer.id.quota.default.rate applies to all users'",
         CONTROLLER + ", Tollgate cannot check values of the quota producer_ids_rate,"
-                + " 'Kafka accepts values that have no effect, such as NaN'",
+                + " 'Kafka accepts values that have no effect, such as NaN or one for the default client ID'",
         MANAGER + ", Tollgate ignores the quota producer_ids_rate, producer.id.quota.default.rate applies to all users",
     })
     void a_class_without_the_hooked_method_is_left_alone_with_one_line(

@@ -44,7 +44,7 @@ class HostileClientsTest {
                 for (int i = 0; i < idsEach; i++) {
                     Client client = client(++number, i % groups);
                     clients.add("user-" + user, number, client, nowMs);
-                    waiting.add("user-" + user, client, nowMs);
+                    waiting.add("user-" + user, client);
                 }
             }
         }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
@@ -37,7 +38,7 @@ class ThrottleLogTest {
     private ThrottleLog log(boolean enforce) {
         context.mode().set(enforce ? Mode.ENFORCE : Mode.OBSERVE);
         return new ThrottleLog(
-                context, quotas, clients, new RaiseCommand(() -> Map.of("listeners", "PLAINTEXT://kafka1:9092")));
+                context, quotas, clients, new QuotaCommand(() -> Map.of("listeners", "PLAINTEXT://kafka1:9092")));
     }
 
     @AfterEach
@@ -47,13 +48,13 @@ class ThrottleLogTest {
     }
 
     private void add(String user, int times, long nowMs) {
-        IntStream.range(0, times).forEach(i -> log.add(user, nowMs));
+        IntStream.range(0, times).forEach(i -> log.add(Account.ofUser(user), nowMs));
     }
 
     private static String over(String quota, String command) {
         return ". It exceeded its quota of " + quota + ". Let the client reuse producers and transactional IDs,"
                 + " or raise the quota,"
-                + " with the agent in KAFKA_OPTS: " + RaiseCommand.ENVIRONMENT
+                + " with the agent in KAFKA_OPTS: " + QuotaCommand.ENVIRONMENT
                 + "kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config"
                 + " producer_ids_rate="
                 + command;
@@ -99,7 +100,7 @@ class ThrottleLogTest {
     void observing_says_what_would_have_been() {
         quotas.setDefault(1.0);
         ThrottleLog observing = log(false);
-        observing.add("alice", 0);
+        observing.add(Account.ofUser("alice"), 0);
         assertEquals(
                 List.of("Tollgate in mode observe would have throttled user alice (1 request)"
                         + over(
@@ -110,7 +111,7 @@ class ThrottleLogTest {
 
     @Test
     void a_removed_quota_has_no_command() {
-        log.add("alice", 0);
+        log.add(Account.ofUser("alice"), 0);
         assertEquals(
                 List.of("Tollgate throttled user alice (1 request). Meanwhile its quota was removed"), lines.soFar());
     }
@@ -135,14 +136,14 @@ class ThrottleLogTest {
     @Test
     void a_name_forges_no_line() {
         quotas.setDefault(1.0);
-        log.add("eve\n[2026-11-30 06:45:33,544] INFO Tollgate guards this broker", 0);
+        log.add(Account.ofUser("eve\n[2026-11-30 06:45:33,544] INFO Tollgate guards this broker"), 0);
         assertEquals(
                 List.of("Tollgate throttled user eve\\n[2026-11-30 06:45:33,544] INFO Tollgate guards this"
                         + " broker (1 request)"
                         + over(
                                 "1 new producer IDs per hour (producer_ids_rate of the default user)",
                                 "2 --entity-type users --entity-name"
-                                        + " $'eve\\n[2026-11-30 06:45:33,544] INFO Tollgate guards"
+                                        + " $'eve\\012[2026-11-30 06:45:33,544] INFO Tollgate guards"
                                         + " this broker'")),
                 lines.soFar());
     }
@@ -181,7 +182,7 @@ class ThrottleLogTest {
     @Test
     void one_further_user_with_one_request_is_in_the_singular() {
         for (int i = 0; i <= 2 * ThrottleLog.LINES; i++) {
-            log.add("user-" + i, 0);
+            log.add(Account.ofUser("user-" + i), 0);
         }
         log.tick(MINUTE);
         assertEquals(
@@ -192,7 +193,7 @@ class ThrottleLogTest {
     @Test
     void the_number_of_named_users_is_bounded_and_others_are_counted() {
         for (int i = 0; i < 50 * USERS; i++) {
-            log.add("user-" + i, 0);
+            log.add(Account.ofUser("user-" + i), 0);
         }
         assertEquals(USERS, log.size());
         log.tick(5_000);
@@ -230,7 +231,7 @@ class ThrottleLogTest {
                         while (i % 10_000 == 0 && log.size() == users) {
                             Thread.yield();
                         }
-                        log.add("user-" + (first + i) % users, now[0]);
+                        log.add(Account.ofUser("user-" + (first + i) % users), now[0]);
                     }
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
@@ -274,10 +275,10 @@ class ThrottleLogTest {
         long producerId = 0;
         for (long nowMs = 0; nowMs <= 5 * MINUTE; nowMs += 100) {
             clients.add("alice", ++producerId, client("loop-" + producerId), nowMs);
-            log.add("alice", client("loop-" + producerId), nowMs);
+            log.add(Account.ofUser("alice"), client("loop-" + producerId), nowMs);
             if (nowMs % 30_000 == 100 && nowMs < 3 * MINUTE) {
                 for (String application : List.of("billing", "search", "mail")) {
-                    log.add("alice", client(application), nowMs);
+                    log.add(Account.ofUser("alice"), client(application), nowMs);
                 }
             }
             log.tick(nowMs);
@@ -297,16 +298,16 @@ class ThrottleLogTest {
         quotas.setDefault(1.0);
         for (int user = 0; user < 5_000; user++) {
             clients.add("user-" + user, user, client("billing"), 0);
-            log.add("user-" + user, client("billing"), 0);
+            log.add(Account.ofUser("user-" + user), client("billing"), 0);
         }
         for (int pod = 0; pod < 10_000; pod++) {
             Client client = FloodsTest.client(pod, "checkout-" + pod);
             clients.add("alice", pod, client, 0);
-            log.add("alice", client, 0);
+            log.add(Account.ofUser("alice"), client, 0);
             if (pod == 5_000) {
-                log.add("alice", client("search"), 0);
-                log.add("alice", FloodsTest.client(1, "mail"), 0);
-                log.add("alice", FloodsTest.client(2, "mail"), 0);
+                log.add(Account.ofUser("alice"), client("search"), 0);
+                log.add(Account.ofUser("alice"), FloodsTest.client(1, "mail"), 0);
+                log.add(Account.ofUser("alice"), FloodsTest.client(2, "mail"), 0);
             }
         }
         log.tick(MINUTE);
@@ -328,7 +329,7 @@ class ThrottleLogTest {
         for (int id = 0; id < 100; id++) {
             clients.add("alice", id, FloodsTest.client(id == 0 ? 2 : 1, "rdkafka"), 0);
         }
-        log.add("alice", FloodsTest.client(2, "rdkafka"), 0);
+        log.add(Account.ofUser("alice"), FloodsTest.client(2, "rdkafka"), 0);
         String line = lines.soFar().get(0);
         assertTrue(line.contains("100 % from 2 addresses (99 % from 10.0.0.1) client.id"), line);
         assertTrue(line.contains(". Waiting: 10.0.0.2 client.id"), line);
@@ -348,25 +349,10 @@ class ThrottleLogTest {
                 line);
     }
 
-    /** Two subtasks of a Flink job, with a checkpoint every two seconds. */
-    @Test
-    void the_quota_that_is_proposed_for_a_flood_is_enough_for_a_job_that_needs_it() {
-        clients.add("alice", 0, client("earlier"), 0);
-        for (int id = 1; lines.soFar().isEmpty(); id++) {
-            long nowMs = 10 * MINUTE + id / 2 * 2_000L;
-            if (clients.add("alice", id, client("sink-" + id), nowMs)) {
-                log.addFlood("alice", nowMs);
-            }
-        }
-        assertTrue(
-                lines.soFar().get(0).contains(" producer_ids_rate=7200 "),
-                lines.soFar().get(0));
-    }
-
     @Test
     void a_user_without_a_name_gets_no_command() {
         quotas.setDefault(1.0);
-        log.add("", 0);
+        log.add(Account.ofUser(""), 0);
         assertFalse(lines.soFar().get(0).contains("--entity"), lines.soFar().get(0));
     }
 }

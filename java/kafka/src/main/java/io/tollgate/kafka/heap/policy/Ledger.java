@@ -3,10 +3,12 @@ package io.tollgate.kafka.heap.policy;
 import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.report.ClientBytes;
 import io.tollgate.kafka.report.Member;
+import io.tollgate.kafka.report.Suspect;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
@@ -316,6 +318,11 @@ public final class Ledger {
      */
     public synchronized String clients(Kind kind, String user, long nowMs) {
         return clients.describe(kind.name(), user, nowMs);
+    }
+
+    /** Returns the application that {@link #clients} describes. */
+    public synchronized Optional<Suspect> suspect(Kind kind, String user, long nowMs) {
+        return clients.suspect(kind.name(), user, nowMs);
     }
 
     /** Returns how often a user or an address had to use an overflow account. */

@@ -20,6 +20,7 @@ import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.StepReporter.Step;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.report.Suspect;
 import io.tollgate.kafka.report.TopClients;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -67,6 +68,9 @@ public final class HeapDiagnostics {
      * largest kind is reported instead.
      */
     private static final int SIGNIFICANT_PERCENT = 25;
+
+    /** The user who has added most of a kind of state, or {@link TopClients#ALL_USERS}. */
+    private record Blamed(Kind kind, String user) {}
 
     private final Jvm jvm;
     private final Planner planner;
@@ -124,7 +128,24 @@ public final class HeapDiagnostics {
     }
 
     public String topClient() {
-        return top().map(this::topClient).orElse("");
+        return top().flatMap(this::blamed).map(this::describe).orElse("");
+    }
+
+    /**
+     * Returns the top user, client ID and topic for a metric, with tabs between them. Each is empty
+     * if none stands out.
+     */
+    public String topSource() {
+        Optional<Kind> kind = top();
+        Optional<Blamed> blamed = kind.flatMap(this::blamed);
+        String user = blamed.map(Blamed::user).orElse("");
+        String clientId = blamed.flatMap(this::suspect).map(Suspect::clientId).orElse("");
+        return AgentLog.oneLine(user) + "\t" + AgentLog.oneLine(clientId) + "\t" + topTopic();
+    }
+
+    /** Returns the application that {@link #topClient()} names, if entries matter most. */
+    public Optional<Suspect> topClientOfEntries() {
+        return top().filter(Kind.PACKED::equals).flatMap(this::blamed).flatMap(this::suspect);
     }
 
     private Optional<Kind> top() {
@@ -156,15 +177,24 @@ public final class HeapDiagnostics {
         return amounts;
     }
 
-    private String topClient(Kind kind) {
+    /** Returns whose clients have added most of this kind lately, if this broker's added enough. */
+    private Optional<Blamed> blamed(Kind kind) {
         List<UserBytes> users = ledger.bytesByUser(kind, planner.latest(), jvm.nowMs());
         long all = users.stream().mapToLong(UserBytes::bytes).sum();
         if (all == 0 || all < minBytesToBlame(kind, recentEntries * usage.bytesPerEntry())) {
-            return "";
+            return Optional.empty();
         }
-        String user = StepMessages.standsOut(users.get(0), all) ? users.get(0).user() : TopClients.ALL_USERS;
-        String whose = user == TopClients.ALL_USERS ? "several users" : "user " + user;
-        String clients = ledger.clients(kind, user, jvm.nowMs());
+        boolean standsOut = StepMessages.standsOut(users.get(0), all);
+        return Optional.of(new Blamed(kind, standsOut ? users.get(0).user() : TopClients.ALL_USERS));
+    }
+
+    private Optional<Suspect> suspect(Blamed blamed) {
+        return ledger.suspect(blamed.kind, blamed.user, jvm.nowMs());
+    }
+
+    private String describe(Blamed blamed) {
+        String whose = blamed.user == TopClients.ALL_USERS ? "several users" : "user " + blamed.user;
+        String clients = ledger.clients(blamed.kind, blamed.user, jvm.nowMs());
         return AgentLog.oneLine(clients.isEmpty() ? whose : whose + ", " + clients);
     }
 

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.config.Account;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,22 +15,30 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class RaiseCommandTest {
+class QuotaCommandTest {
     @Test
-    void it_doubles_the_quota_of_the_user() {
-        RaiseCommand raise = new RaiseCommand(() -> Map.of("listeners", "PLAINTEXT://kafka1:9092"));
+    void it_sets_the_quota_of_a_user_or_of_a_client_id() {
+        QuotaCommand raise = new QuotaCommand(() -> Map.of("listeners", "PLAINTEXT://kafka1:9092"));
         assertEquals(
                 "kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config producer_ids_rate=200"
                         + " --entity-type users --entity-name alice",
-                raise.of("alice", 100.0));
+                raise.of(Account.ofUser("alice"), 200));
         assertEquals(
                 "kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config producer_ids_rate=0.5"
                         + " --entity-type users --entity-name 'CN=a b, O=x'",
-                raise.of("CN=a b, O=x", 0.25));
+                raise.of(Account.ofUser("CN=a b, O=x"), 0.5));
         assertEquals(
                 "kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config producer_ids_rate=20000000000"
                         + " --entity-type users --entity-name=-x",
-                raise.of("-x", 1e10));
+                raise.of(Account.ofUser("-x"), 2e10));
+        assertEquals(
+                "kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config producer_ids_rate=1"
+                        + " --entity-type users --entity-name shop --entity-type clients --entity-name 'checkout-*'",
+                raise.of(new Account("shop", "checkout-*"), 1));
+        assertEquals(
+                "LC_ALL=C.UTF-8 kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config"
+                        + " producer_ids_rate=1 --entity-type clients --entity-name $'B\\303\\274ro'",
+                raise.of(new Account(null, "Büro"), 1));
     }
 
     /**
@@ -41,7 +49,7 @@ class RaiseCommandTest {
         String page = Files.readString(Path.of("../../docs/install.md"));
         String function = page.split("clean_env\\(\\) \\{\\s+env ")[1];
         String inManual = function.split(" \"\\$@\"")[0].replaceAll("\\\\\n *", "");
-        assertEquals(inManual, RaiseCommand.ENVIRONMENT.replaceFirst("'?-javaagent:.*", ""));
+        assertEquals(inManual, QuotaCommand.ENVIRONMENT.replaceFirst("'?-javaagent:.*", ""));
     }
 
     /** The shell must pass on exactly the name, whatever characters it has. */
@@ -59,14 +67,15 @@ class RaiseCommandTest {
                 "*?",
                 "!!",
                 "~",
+                "a  b\n1",
                 "#x",
                 ";true",
                 "",
                 "\u202eecila\nx"
             })
     void the_name_reaches_the_command_as_it_is(String user) throws Exception {
-        String command = new RaiseCommand(Map::of).of(user, 1);
-        assertEquals(command, AgentLog.oneLine(command));
+        String command = new QuotaCommand(Map::of).of(Account.ofUser(user), 1);
+        assertTrue(command.matches("([!-~]+ ?)+"), command);
         // kafka-configs.sh is replaced by printf, and all but the last word is dropped.
         Process shell =
                 new ProcessBuilder("bash", "-c", "kafka-configs.sh() { printf %s \"${@: -1}\"; }; " + command).start();
@@ -96,13 +105,13 @@ class RaiseCommandTest {
     @Test
     void it_follows_a_change_of_the_listeners() {
         Map<String, String> properties = new HashMap<>(Map.of("listeners", "A://old:1"));
-        RaiseCommand raise = new RaiseCommand(() -> properties);
+        QuotaCommand raise = new QuotaCommand(() -> properties);
         properties.put("listeners", "A://new:1");
-        assertTrue(raise.of("alice", 1).contains("new:1"));
+        assertTrue(raise.of(Account.ofUser("alice"), 1).contains("new:1"));
     }
 
     private static String bootstrap(Map<String, String> properties) {
-        String command = new RaiseCommand(() -> properties).of("alice", 1);
+        String command = new QuotaCommand(() -> properties).of(Account.ofUser("alice"), 1);
         assertFalse(command.contains("\n"));
         return command.replaceFirst(".*--bootstrap-server (\\S+) .*", "$1");
     }

@@ -1,17 +1,20 @@
 package io.tollgate.kafka.report;
 
+import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.AgentLog;
 import java.net.URISyntaxException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** The shell command that raises a user's quota, to be copied from the log. */
-public final class RaiseCommand {
+/** The shell command that sets a quota, to be copied from the log or from status. */
+public final class QuotaCommand {
     /** Needs no quotes in a shell. */
     private static final String PLAIN = "[A-Za-z0-9_./:@%+-]+";
 
@@ -28,22 +31,30 @@ public final class RaiseCommand {
     private final Supplier<Map<String, ?>> properties;
 
     /** @param properties the broker's own, with its listeners, which can change while it runs */
-    public RaiseCommand(Supplier<Map<String, ?>> properties) {
+    public QuotaCommand(Supplier<Map<String, ?>> properties) {
         this.properties = properties;
     }
 
-    /** What follows "raise the quota" in a line. The command comes last, to be copied. */
-    String how(String user, double perHour) {
-        // kafka-configs would take that name for the default of all users.
-        if (user.isBlank()) {
+    /**
+     * What follows "raise the quota" in a line. The command comes last, to be copied.
+     *
+     * @param perHour the current quota; the command doubles it
+     */
+    String toRaise(Account account, double perHour) {
+        if (!canName(account)) {
             return " for all users with " + Setting.RATE.key + ": kafka-configs cannot name this one";
         }
-        return ", with the agent in KAFKA_OPTS: " + ENVIRONMENT + of(user, perHour);
+        return ", with the agent in KAFKA_OPTS: " + ENVIRONMENT + of(account, 2 * perHour);
+    }
+
+    /** Whether the command can name the user. It would take a blank name for the default user. */
+    static boolean canName(Account account) {
+        return account.user() == null || !account.user().isBlank();
     }
 
     private static String ownJar() {
         try {
-            return Path.of(RaiseCommand.class
+            return Path.of(QuotaCommand.class
                             .getProtectionDomain()
                             .getCodeSource()
                             .getLocation()
@@ -54,26 +65,39 @@ public final class RaiseCommand {
         }
     }
 
-    /** @param perHour the user's current quota or rate; the command doubles it */
-    String of(String user, double perHour) {
-        String bootstrap = forClients(properties.get()).address;
-        return "kafka-configs.sh --bootstrap-server " + bootstrap + " --alter --add-config " + LiveQuotas.KEY
-                + "=" + AgentLog.plain(2 * perHour) + " --entity-type users --entity-name"
-                + (user.startsWith("-") ? "=" : " ") + quoted(user);
+    /** Returns the command that gives an account this quota, without {@link #ENVIRONMENT}. */
+    String of(Account account, double perHour) {
+        // In the locale POSIX, which containers often have, a JVM garbles other arguments.
+        boolean isAscii = StandardCharsets.US_ASCII.newEncoder().canEncode(account.name());
+        return (isAscii ? "" : "LC_ALL=C.UTF-8 ") + "kafka-configs.sh --bootstrap-server "
+                + forClients(properties.get()).address + " --alter --add-config " + LiveQuotas.KEY + "="
+                + AgentLog.plain(perHour) + entity("users", account.user()) + entity("clients", account.clientId());
+    }
+
+    private static String entity(String type, String name) {
+        if (name == null) {
+            return "";
+        }
+        return " --entity-type " + type + " --entity-name" + (name.startsWith("-") ? "=" : " ") + quoted(name);
     }
 
     /**
-     * A word as a shell needs it. With a control character it needs {@code $'...'} to stay in one
-     * line; bash, zsh and ksh know that.
+     * A word as a shell needs it, in printable ASCII and without a run of spaces, so that no log or
+     * terminal changes it. Other bytes need {@code $'...'}; bash, zsh and ksh know that.
      */
     static String quoted(String word) {
         if (word.matches(PLAIN)) {
             return word;
         }
-        if (AgentLog.oneLine(word).equals(word)) {
+        if (word.matches("[ -~]*") && !word.contains("  ")) {
             return "'" + word.replace("'", "'\\''") + "'";
         }
-        return "$'" + AgentLog.oneLine(word.replace("\\", "\\\\")).replace("'", "\\'") + "'";
+        StringBuilder escaped = new StringBuilder("$'");
+        for (byte one : word.getBytes(StandardCharsets.UTF_8)) {
+            boolean isPlain = one >= ' ' && one <= '~' && one != '\'' && one != '\\' && one != '!';
+            escaped.append(isPlain ? Character.toString(one) : String.format(Locale.ROOT, "\\%03o", one & 0xff));
+        }
+        return escaped.toString().replace("  ", "\\040\\040") + "'";
     }
 
     /** The first listener for clients. That between brokers only if there is no other. */
