@@ -77,7 +77,7 @@ pub fn run(arguments: &Arguments) -> Result<Success, String> {
             verdict: forecast.verdict(&census, budget),
         }),
         forecast,
-        restart: Restart::new(&scan.on_disk, &coordinator, &broker, budget),
+        restart: Restart::new(&scan, &coordinator, &broker, budget),
     };
 
     if let Some(path) = &arguments.trace {

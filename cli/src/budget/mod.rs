@@ -51,8 +51,17 @@ fn whole_snapshot_entries(heap_bytes: u64, settings: Settings, transactional_id_
     let usable_bytes = heap_bytes.saturating_sub(WORKING_BYTES).max(heap_bytes / 4);
     let limit_bytes =
         usable_bytes.min((heap_bytes as f64 * settings.heap_share / LEAST_SHARE_FOR_SNAPSHOTS) as u64);
-    let smallest_entry_bytes = if heap_bytes < WIDE_POINTERS_FROM { 264 } else { 360 };
-    limit_bytes.saturating_sub(transactional_id_bytes) / smallest_entry_bytes
+    limit_bytes.saturating_sub(transactional_id_bytes) / smallest_entry_bytes(heap_bytes)
+}
+
+fn smallest_entry_bytes(heap_bytes: u64) -> u64 {
+    if heap_bytes < WIDE_POINTERS_FROM { 264 } else { 360 }
+}
+
+/// The entries that a broker without the agent can safely replay, as in the agent's `StockLimit`.
+/// They get under half of the heap, because each can have five batches.
+pub fn safe_entries(heap_bytes: u64, cleaner_bytes: u64) -> u64 {
+    spare_bytes(heap_bytes / 2, cleaner_bytes).max(heap_bytes / 8) / smallest_entry_bytes(heap_bytes)
 }
 
 /// The heap without what Kafka takes in any case.

@@ -219,11 +219,11 @@ fn a_removal_forgets_only_what_neither_the_snapshot_nor_the_log_brings_back() {
     packed::write(&log, "orders-0", 5, &[(4, minutes_ago(1))], &rows);
     log.segment("orders-0", 3, &[batch(3, 0, minutes_ago(5)), batch(4, 0, minutes_ago(1))]);
     packed::write(&log, "older-0", 5, &[], &[one_shot(1, minutes_ago(60))]);
-    let removal = || advice::json(&log, &AT)["restart"]["removal"].take();
-    assert_eq!(
-        removal(),
-        json!({"youngest_idle_ms": 2_400_000, "is_stopped_cleanly": false, "has_gaps": false})
-    );
+    let removal = || {
+        let removal = advice::json(&log, &AT)["restart"]["removal"].take();
+        json!(["youngest_idle_ms", "is_stopped_cleanly", "has_gaps"].map(|field| &removal[field]))
+    };
+    assert_eq!(removal(), json!([2_400_000, false, false]));
     let text = advice::text(&log, &AT);
     assert!(
         text.contains("has been idle for 40m.") && text.contains("exact only after a clean shutdown"),
@@ -231,10 +231,7 @@ fn a_removal_forgets_only_what_neither_the_snapshot_nor_the_log_brings_back() {
     );
 
     fs::write(log.0.join(".kafka_cleanshutdown"), "").unwrap();
-    assert_eq!(
-        removal(),
-        json!({"youngest_idle_ms": 300_000, "is_stopped_cleanly": true, "has_gaps": false})
-    );
+    assert_eq!(removal(), json!([300_000, true, false]));
     assert!(!advice::text(&log, &AT).contains("exact only"));
 }
 

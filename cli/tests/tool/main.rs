@@ -10,6 +10,7 @@ mod advise_live;
 mod advise_packed;
 mod advise_period;
 mod advise_quota;
+mod advise_removal;
 mod advise_replay;
 mod advise_restart;
 mod advise_settings;

@@ -40,7 +40,9 @@ impl Answer {
                 format!("a config provider sets {keys}. This report assumes the defaults."),
             ));
         }
-        lines.extend(self.restart.summary().map(|text| ("A restart", text)));
+        let is_full = self.forecast.heap_full_in_ms == Some(0);
+        lines.extend(self.restart.summary(is_full).map(|text| ("A restart", text)));
+        lines.extend(self.restart.can_remove().map(|text| ("Can the agent go", text)));
         lines.extend(self.quota().map(|text| ("A quota", text)));
         if self.skipped > 0 {
             let parts = count(self.skipped, "part");

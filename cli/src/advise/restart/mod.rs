@@ -7,6 +7,7 @@
 //!
 //! A start without the agent may also have to [`Replay`] a log, which drops no expired entry.
 
+mod can_remove;
 pub mod id_room;
 mod removal;
 mod replay;
@@ -14,11 +15,13 @@ mod transactional_ids;
 
 use serde::Serialize;
 
+use self::can_remove::CanRemove;
 use self::id_room::{IdRoom, least_heap};
 use self::removal::Removal;
 use self::replay::Replay;
 use self::transactional_ids::TransactionalIds;
 use crate::advise::input::broker::Broker;
+use crate::advise::scan::Scan;
 use crate::advise::scan::coordinator::Coordinator;
 use crate::advise::scan::on_disk::{OnDisk, heap_bytes};
 use crate::budget::{Budget, cleaner_fits, switched_off};
@@ -171,7 +174,18 @@ pub struct Restart {
 }
 
 impl Restart {
-    pub fn new(found: &OnDisk, coordinator: &Coordinator, broker: &Broker, budget: Option<Budget>) -> Self {
+    pub fn new(scan: &Scan, coordinator: &Coordinator, broker: &Broker, budget: Option<Budget>) -> Self {
+        let mut restart = Self::with_replays(&scan.on_disk, coordinator, broker, budget);
+        restart.removal.can_remove = CanRemove::new(&restart, scan);
+        restart
+    }
+
+    fn with_replays(
+        found: &OnDisk,
+        coordinator: &Coordinator,
+        broker: &Broker,
+        budget: Option<Budget>,
+    ) -> Self {
         let without_replay = Self::of_entries(found, coordinator, broker, budget);
         let partitions = found.partitions_to_replay();
         if partitions == 0 {
@@ -269,14 +283,35 @@ impl Restart {
         }
     }
 
+    /// Says whether the agent can be removed. `None` without `--heap`.
+    pub fn can_remove(&self) -> Option<String> {
+        self.removal.can_remove.text.clone()
+    }
+
     /// `None` without `--heap`.
-    pub fn summary(&self) -> Option<String> {
+    ///
+    /// `is_full` says that the summary has just called the heap of a running stock broker full.
+    pub fn summary(&self, is_full: bool) -> Option<String> {
         let text = match (self.cleaner_fits?, self.with_agent?.fits, self.fits?) {
             (false, ..) => {
                 let buffer = heap_size(self.cleaner_bytes);
                 return Some(format!(
                     "does not fit beside the log cleaner's buffer of {buffer}. If yours is smaller, name your \
                      server.properties."
+                ));
+            }
+            (true, true, true) if self.on_disk.packed_entries > 0 => {
+                let packed = thousands(self.on_disk.packed_entries);
+                return Some(format!(
+                    "fits into the heap with the agent. Without it, the broker starts only because it forgets \
+                     {packed} packed entries."
+                ));
+            }
+            (true, true, true) if is_full => {
+                let kept = thousands(self.entries);
+                return Some(format!(
+                    "fits into the heap, with the agent or without. It needs less than a running broker: it keeps \
+                     only the {kept} entries that have not expired by then, and only their last batches."
                 ));
             }
             (true, true, true) => return Some("fits into the heap, with the agent or without.".to_owned()),

@@ -5,6 +5,7 @@
 
 use serde::Serialize;
 
+use super::can_remove::CanRemove;
 use crate::advise::scan::on_disk::OnDisk;
 use crate::report::Report;
 use crate::text::duration;
@@ -17,6 +18,8 @@ pub struct Removal {
     is_stopped_cleanly: bool,
     /// A packed entry may be younger: a file could not be read, or only a sample of its IDs.
     has_gaps: bool,
+    #[serde(flatten)]
+    pub can_remove: CanRemove,
 }
 
 impl Removal {
@@ -27,6 +30,7 @@ impl Removal {
             youngest_idle_ms: on_disk.newest_packed_ms.map(idle_ms),
             is_stopped_cleanly,
             has_gaps: on_disk.has_unseen_packed,
+            can_remove: CanRemove::default(),
         }
     }
 

@@ -10,6 +10,7 @@ pub mod id_table;
 pub mod on_disk;
 pub mod producers;
 pub mod reading;
+pub mod retained;
 mod series;
 
 use std::sync::Mutex;
@@ -24,6 +25,7 @@ use self::history::History;
 use self::on_disk::OnDisk;
 use self::producers::{Memory, Producers};
 use self::reading::{Options, Partition, Reading};
+use self::retained::Retained;
 use crate::advise::times::{OddTimes, seconds};
 use crate::kafka_log::{LogDirectory, PartitionFiles};
 
@@ -33,6 +35,7 @@ pub struct Scan {
     pub partitions: Vec<Partition>,
     pub producers: Producers,
     pub on_disk: OnDisk,
+    pub retained: Retained,
     pub history: History,
     pub batches: Batches,
     pub newest_in_snapshots_ms: Option<i64>,
@@ -77,6 +80,7 @@ impl Scan {
             partitions: Vec::new(),
             producers: Producers::new(Memory::new(options.memory_bytes / 2, 1)),
             on_disk: OnDisk::new(options.start_ms, options.expiration_ms, directories.len()),
+            retained: Retained::default(),
             history: History::default(),
             batches: Batches::default(),
             newest_in_snapshots_ms: None,
@@ -126,7 +130,10 @@ impl Scan {
         self.on_disk.has_unseen_packed |=
             reading.lacks_packed_file || (reading.has_packed_file && one_in > 1);
         let Some(partition) = partition else { return self.findings.merge(reading.findings.skips()) };
-        let name = format!("{}-{}", self.topics[partition.topic as usize], partition.number);
+        let topic = &self.topics[partition.topic as usize];
+        self.retained.add_partition(topic, &reading.producers);
+        self.on_disk.has_split_recovery |= reading.has_split_recovery;
+        let name = format!("{topic}-{}", partition.number);
         reading.odd_times.into_iter().for_each(|(kind, count)| self.odd_times.add(kind, count, &name));
         self.newest_in_snapshots_ms = self.newest_in_snapshots_ms.max(reading.newest_in_snapshot_ms);
         self.batches.merge(&partition.batches);

@@ -68,6 +68,8 @@ pub struct OnDisk {
     pub newest_packed_ms: Option<i64>,
     /// Some packed entries could not be read, or did not fit into the tool's memory.
     pub has_unseen_packed: bool,
+    /// A recovery would begin with a snapshot that lacks entries which have not expired.
+    pub has_split_recovery: bool,
     /// The partitions of each log directory.
     directories: Vec<Vec<Entries>>,
 }
@@ -80,6 +82,7 @@ impl OnDisk {
             expirations_ms: [expiration_ms].into_iter().chain(shorter).collect(),
             newest_packed_ms: None,
             has_unseen_packed: false,
+            has_split_recovery: false,
             directories: (0..directories).map(|_| Vec::new()).collect(),
         }
     }

@@ -44,6 +44,7 @@ pub struct Partition {
     pub span: Option<Span>,
 }
 
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct Reading<'a> {
     files: &'a PartitionFiles,
     pub options: &'a Options<'a>,
@@ -66,12 +67,25 @@ pub struct Reading<'a> {
     pub has_packed_file: bool,
     /// It names one that could not be read, and whose entries may not have expired.
     pub lacks_packed_file: bool,
+    /// The snapshot at which the active segment begins lacks entries that have not expired.
+    pub has_split_recovery: bool,
     pub newest_in_snapshot_ms: Option<i64>,
     pub producers: Producers,
     pub odd_times: BTreeMap<OddTime, u64>,
     pub findings: Findings,
     pub segments: u64,
     pub bytes: u64,
+}
+
+/// After a crash, Kafka loads the snapshot at which the active segment begins.
+fn has_split_recovery(files: &PartitionFiles, options: &Options<'_>) -> bool {
+    let active = files.segments.last().map(|file| file.offset);
+    let snapshot = files.snapshots.iter().find(|file| Some(file.offset) == active);
+    // Only a snapshot with a packed file is worth reading again.
+    snapshot
+        .filter(|file| files.packed.contains_key(&file.offset))
+        .and_then(|file| producer_snapshot::read(&file.path, |_| {}).ok()??.marker)
+        .is_some_and(|marker| !marker.has_expired(options.start_ms, options.expiration_ms))
 }
 
 impl<'a> Reading<'a> {
@@ -96,6 +110,7 @@ impl<'a> Reading<'a> {
             has_long_snapshot: false,
             has_packed_file: false,
             lacks_packed_file: false,
+            has_split_recovery: has_split_recovery(files, options),
             newest_in_snapshot_ms: None,
             producers: Producers::new(memory),
             odd_times: BTreeMap::new(),
