@@ -320,6 +320,10 @@ rules:
     name: tollgate_forgotten_entries_total
     type: COUNTER
     help: "Packed entries that could be neither loaded nor replayed, as after the loss of their file. It errs upwards."
+  - pattern: '^kafka.server<type=ProducerIds><>BeyondStockLimit:'
+    name: tollgate_beyond_stock_limit
+    type: GAUGE
+    help: "1 while the broker depends on the agent: it has packed more producer state than a stock broker could hold."
   - pattern: '^kafka.server<type=ProducerIds><>RemovalIdleSeconds:'
     name: tollgate_removal_idle_seconds
     type: GAUGE

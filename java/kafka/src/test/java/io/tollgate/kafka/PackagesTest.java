@@ -21,6 +21,7 @@ class PackagesTest {
             "hooks",
             "guard",
             "heap",
+            "removal",
             "snapshot",
             "steps",
             "state",

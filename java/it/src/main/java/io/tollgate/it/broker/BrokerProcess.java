@@ -128,6 +128,11 @@ public final class BrokerProcess implements AutoCloseable {
         awaitReady();
     }
 
+    /** Gives a stopped broker an empty disk, which its next start formats. */
+    public synchronized void replaceDisk() {
+        formatted = false;
+    }
+
     private void formatOnce() throws IOException, InterruptedException {
         if (!formatted) {
             deleteData();

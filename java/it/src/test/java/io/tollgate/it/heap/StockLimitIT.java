@@ -25,7 +25,7 @@ class StockLimitIT {
     private static final int PRODUCERS = 100_000;
 
     @Test
-    void a_removal_forgets_nobody_if_status_says_so_although_an_earlier_start_had_split_the_snapshot()
+    void a_removal_forgets_nobody_if_the_metric_says_so_although_an_earlier_start_had_split_the_snapshot()
             throws Exception {
         BrokerBuilder builder =
                 Guarded.broker("stock-limit").heapMb(128).property("broker.heartbeat.interval.ms", "300");
@@ -49,7 +49,7 @@ class StockLimitIT {
             heap.startAgain(1);
             assertEquals(PRODUCERS, heap.get("PackedEntries"));
             assertEquals(PRODUCERS, heap.producers().size());
-            assertStatusSays(broker, "would forget no producer");
+            Eventually.assertEquals(-1L, () -> heap.get("RemovalIdleSeconds"));
             broker.stop();
 
             builder.agent(null);

@@ -25,7 +25,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows "Remove" in docs/install.md, after a flood that is still in an open segment. */
+/** Follows "If you cannot wait" in docs/install.md, after a flood into an open segment. */
 @Release
 class RemovalIT {
     private static final String TOPIC = "flooded";

@@ -59,6 +59,7 @@ class GuideIT {
             broker.createTopic(TOPIC, PARTITIONS);
             status(0, "watches");
             pack();
+            passStockLimit();
             moveToDisk();
             refuse();
             recover();
@@ -75,6 +76,12 @@ class GuideIT {
         status(0, "keeps producers packed");
         expect("\t" + (nextId - FIRST_ID) * PARTITIONS, page.run("ProducerIdCount"));
         expect(TOPIC, page.run("tollgate advise"));
+    }
+
+    private void passStockLimit() throws Exception {
+        leakUntil(() -> total("BeyondStockLimit") == 1);
+        status(1, "is beyond the stock limit");
+        assertEquals(0, total("StoredEntries"));
     }
 
     private void moveToDisk() throws Exception {
@@ -103,6 +110,7 @@ class GuideIT {
         set("producer.id.expiration.ms", "1000");
         Eventually.assertEquals(0L, () -> total("PackedEntries"));
         Eventually.assertEquals(0L, () -> total("HeapStep"));
+        Eventually.assertContains("Tollgate is within the stock limit", broker::log);
         status(0, "watches");
     }
 

@@ -24,14 +24,15 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /** A real Prometheus that reads one broker every second, configured as in examples/prometheus. */
-final class PrometheusServer implements AutoCloseable {
+public final class PrometheusServer implements AutoCloseable {
     private final HttpClient client = HttpClient.newHttpClient();
     private final ChildProcess process;
     private final Path output;
+    private final Path file;
     private final int port;
 
     /** @param home a directory for its files */
-    PrometheusServer(Path home, int exporterPort) throws IOException {
+    public PrometheusServer(Path home, int exporterPort) throws IOException {
         this(
                 home,
                 Files.readString(Exporter.EXAMPLES.resolve("prometheus.yml"))
@@ -46,7 +47,7 @@ final class PrometheusServer implements AutoCloseable {
                 .replace(
                         "tollgate.rules.yml",
                         Exporter.EXAMPLES.resolve("tollgate.rules.yml").toString());
-        Path file = Files.writeString(home.resolve("prometheus.yml"), ours);
+        file = Files.writeString(home.resolve("prometheus.yml"), ours);
         process = ChildProcess.start(
                 List.of(
                         "prometheus",
@@ -56,6 +57,16 @@ final class PrometheusServer implements AutoCloseable {
                         "--log.level=warn"),
                 home,
                 output);
+    }
+
+    public String address() {
+        return "127.0.0.1:" + port;
+    }
+
+    /** Takes the rules out of its config, and lets it read that again. */
+    public void unloadRules() throws IOException {
+        Files.writeString(file, Files.readString(file).replaceAll("(?m)^.*tollgate.rules.yml.*$", ""));
+        process.signal("HUP");
     }
 
     /** @return what the API answers under {@code data}; null while the server is not up */

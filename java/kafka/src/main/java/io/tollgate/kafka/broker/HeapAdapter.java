@@ -8,6 +8,7 @@ import java.util.List;
  */
 public interface HeapAdapter {
     int NO_LEADER = -1;
+    long NO_RETENTION = -1;
 
     /** True until the broker has loaded its logs and its dynamic configs. */
     boolean isStarting();
@@ -30,6 +31,14 @@ public interface HeapAdapter {
      */
     default List<List<Integer>> coordinatorReplicas() {
         return List.of();
+    }
+
+    /**
+     * The age in milliseconds at which Kafka deletes a segment from this broker's disk. {@link
+     * #NO_RETENTION} if it deletes none for their age, or if that is unknown.
+     */
+    default long retentionMs(ProducerState log) {
+        return NO_RETENTION;
     }
 
     Coordinator coordinator();

@@ -65,6 +65,12 @@ public final class KafkaHeap implements HeapAdapter {
         return metadata.replicas(Coordinator.TOPIC);
     }
 
+    @Override
+    public long retentionMs(ProducerState log) {
+        Partition partition = partition(log);
+        return partition == null ? NO_RETENTION : Retention.ofPartition(partition);
+    }
+
     private Partition partition(ProducerState log) {
         Option<Partition> partition =
                 apis.replicaManager().onlinePartition(new TopicPartition(log.topic(), log.partition()));

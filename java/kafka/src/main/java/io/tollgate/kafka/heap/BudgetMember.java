@@ -6,6 +6,7 @@ import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
+import io.tollgate.kafka.heap.removal.RemovalCheck;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.StepMessages;
@@ -75,8 +76,10 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("HeapNextStepSeconds", budget.forecaster::nextStepInSeconds);
         beans.attribute("DiskNextStepSeconds", budget.forecaster::fullDiskInSeconds);
         beans.attribute("Forgotten", budget.loads()::lost);
+        beans.attribute("BeyondStockLimit", () -> budget.dependence().exists() ? 1L : 0L);
         beans.attribute("RemovalIdleSeconds", () -> Math.floorDiv(budget.removal.idleMs(), 1_000L));
         beans.attribute("RemovalHeapBytes", budget.stockLimit::removalHeapBytes);
+        beans.removalAnswer(broker == null ? () -> RemovalCheck.CANNOT_TELL : budget.removalCheck::answer);
         beans.attribute("HeapRefusals", guard::refusalsDecided);
         beans.attribute("RefusedForHeap", guard::refusalsSent);
         beans.attribute("HeapSharedAccounts", budget.ledger::sharedAccountUses);

@@ -6,6 +6,7 @@ import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.removal.RemovalCheck;
 import io.tollgate.kafka.heap.snapshot.Dependence;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.snapshot.Disks;
@@ -63,6 +64,7 @@ public final class HeapBudget {
     final Refuser refuser;
     final Sensors sensors;
     final RemovalEstimate removal;
+    final RemovalCheck removalCheck;
     final DiskSpace space;
     final Tick tick;
 
@@ -134,6 +136,7 @@ public final class HeapBudget {
         snapshots = new Snapshots(jvm, planner, logs, usage, stockLimit, shares, disks, space);
         loads = new SnapshotLoads(logs, usage, shares, disks, packer, mover, oldProducers, cleanerBuffer::hold);
         removal = new RemovalEstimate(planner, logs, snapshots);
+        removalCheck = new RemovalCheck(jvm, planner, brokers, logs, stockLimit, dependence, faults::add);
         tick = new Tick(
                 jvm,
                 planner,

@@ -24,6 +24,9 @@ import javax.management.ObjectName;
  * the sums, and {@code kafka.server:type=ProducerIds,user=...} is there for each user that the
  * engine holds. They read the engine when they are read, and compute nothing otherwise.
  *
+ * <p>{@value #REMOVAL} says whether the agent can be removed. It is a bean of its own, so that no
+ * scrape of the others makes the broker read its logs.
+ *
  * <p>If another broker in this JVM has these names, they get a number, from 2 on: {@code
  * kafka.server:type=ProducerIds,instance=2,user=...}. Not the node ID, because two clusters can use
  * the same.
@@ -32,6 +35,9 @@ import javax.management.ObjectName;
  */
 public final class Beans implements AutoCloseable {
     private static final String TOTALS = "kafka.server:type=ProducerIds";
+    private static final String REMOVAL = "kafka.server:type=ProducerIdsRemoval";
+    private static final AttributeBean.Kind<String> ANSWER =
+            new AttributeBean.Kind<>(List.of(new Metric<>("Answer", answer -> answer)), "");
     private static final TollgateStats ZERO =
             new TollgateStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Double.NaN, Double.NaN);
     /** Kafka puts other user names into quotes. */
@@ -75,6 +81,8 @@ public final class Beans implements AutoCloseable {
     private final Faults faults;
     /** The names of the users' beans begin with it. */
     private String totalsName = TOTALS;
+    /** Null if this broker gives no answer. */
+    private Supplier<String> removalAnswer;
 
     Beans(Faults faults) {
         this.faults = faults;
@@ -108,6 +116,11 @@ public final class Beans implements AutoCloseable {
         ofAgent.add(new Metric<>(name, all -> value.get()));
     }
 
+    /** Sets what the bean {@value #REMOVAL} answers. Call it before {@link #addTotals}. */
+    public void removalAnswer(Supplier<String> answer) {
+        removalAnswer = answer;
+    }
+
     public void addTotals(Supplier<TollgateTotals> totals) {
         List<Metric<TollgateTotals>> ofEngine = with(
                 STATS,
@@ -131,6 +144,9 @@ public final class Beans implements AutoCloseable {
         AttributeBean<?> bean = new AttributeBean<>(new AttributeBean.Kind<>(metrics, totals.get()), totals);
         for (int instance = 2; !register(totalsName, bean); instance++) {
             totalsName = TOTALS + ",instance=" + instance;
+        }
+        if (removalAnswer != null) {
+            register(totalsName.replace(TOTALS, REMOVAL), new AttributeBean<>(ANSWER, removalAnswer));
         }
     }
 

@@ -64,7 +64,7 @@ final class Diagnosis {
             advise(Health.WARNING, "Mode " + mode + " does not bound the heap. " + nextMode());
         } else if (isBlocked) {
             warnOfLeak();
-        } else if (reading.count("StoredEntries") > 0) {
+        } else if (reading.count("StoredEntries") > 0 && !isWithinStockLimit()) {
             now.add("keeps producers on disk");
             warnOfLeak();
         } else if (reading.count("PackedEntries") + reading.count("PackedTransactionalIds") > 0) {
@@ -84,11 +84,19 @@ final class Diagnosis {
         }
     }
 
+    /** A start reads packed entries from their file, so they can be on disk within the limit. */
+    private boolean isWithinStockLimit() {
+        return Long.valueOf(0).equals(reading.number("BeyondStockLimit"));
+    }
+
     private void checkRemoval() {
         long bytes = reading.count("RemovalHeapBytes");
         if (bytes > 0) {
             now.add("has more transactional IDs than a stock broker could load");
             advise(Health.WARNING, "Without the agent, this broker needs -Xmx" + ((bytes >> 20) + 1) + "m.");
+        } else if (reading.count("BeyondStockLimit") > 0) {
+            now.add("is beyond the stock limit");
+            advise(Health.WARNING, "Keep the agent on this broker and its replicas.");
         }
     }
 
@@ -133,12 +141,16 @@ final class Diagnosis {
     }
 
     private void checkQuotas() {
-        int users = reading.usersAtQuota();
-        String whom = users + (users == 1 ? " user" : " users") + " by quota";
-        if (users > 0 && enforces && reading.count("RefusedForQuota") > 0) {
+        checkQuotas(reading.usersAtQuota(), "user", "user");
+        checkQuotas(reading.clientsAtQuota(), "client ID", "client.id");
+    }
+
+    private void checkQuotas(int count, String noun, String inLog) {
+        String whom = count + " " + noun + (count == 1 ? "" : "s") + " by quota";
+        if (count > 0 && enforces && reading.count("RefusedForQuota") > 0) {
             now.add("throttles " + whom);
-            advise(Health.WARNING, "Search server.log for 'Tollgate throttled user'.");
-        } else if (users > 0 && !mode.equals("off")) {
+            advise(Health.WARNING, "Search server.log for 'Tollgate throttled " + inLog + "'.");
+        } else if (count > 0 && !mode.equals("off")) {
             now.add("would throttle " + whom);
             advise(
                     Health.WARNING,

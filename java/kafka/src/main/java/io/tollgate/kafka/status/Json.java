@@ -25,6 +25,8 @@ final class Json {
                 field("limit_of", reading.limitOf()),
                 field("step", reading.number("HeapStep")),
                 field("next_step_seconds", reading.number("HeapNextStepSeconds")),
+                field("can_remove", reading.canRemove()),
+                field("remove", reading.removalAnswer()),
                 field("removal_idle_seconds", reading.removalIdleSeconds()),
                 field("parts_off", reading.partsOff()),
                 field("top_kind", reading.text("HeapTopKind")),
@@ -32,6 +34,7 @@ final class Json {
                 field("top_client", reading.text("HeapTopClient")),
                 field("now", row.now()),
                 field("next", row.next()),
+                field("stop_command", reading.stopCommand()),
                 field("error", row.error()));
         return "  {" + String.join(", ", fields) + "}";
     }
@@ -41,7 +44,7 @@ final class Json {
     }
 
     private static String value(Object value) {
-        if (value == null || value instanceof Long) {
+        if (value == null || value instanceof Long || value instanceof Boolean) {
             return String.valueOf(value);
         }
         if (value instanceof List<?> list) {

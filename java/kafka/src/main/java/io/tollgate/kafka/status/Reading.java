@@ -1,9 +1,11 @@
 package io.tollgate.kafka.status;
 
+import io.tollgate.kafka.config.Account;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import javax.management.Attribute;
 import javax.management.JMException;
 import javax.management.MBeanServerConnection;
@@ -12,12 +14,15 @@ import javax.management.Query;
 import javax.management.QueryExp;
 
 /**
- * The attributes of one broker's MBean.
+ * The attributes of one broker's MBeans.
  *
  * @param usersAtQuota users who have been throttled, and have no token now
+ * @param clientsAtQuota the same for the quotas of client IDs
  */
-record Reading(Map<String, Object> attributes, int usersAtQuota) {
-    static final Reading NONE = new Reading(Map.of(), 0);
+record Reading(Map<String, Object> attributes, int usersAtQuota, int clientsAtQuota) {
+    static final Reading NONE = new Reading(Map.of(), 0, 0);
+
+    private static final String ANSWER = "Answer";
 
     private static final String[] NAMES = {
         "Version",
@@ -38,12 +43,14 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
         "StoredEntries",
         "StoreBlocked",
         "PackedTransactionalIds",
+        "BeyondStockLimit",
         "RemovalIdleSeconds",
         "RemovalHeapBytes",
         "HeapTopKind",
         "HeapTopTopic",
         "HeapTopClient",
-        "HeapFix"
+        "HeapFix",
+        "StopAdvice"
     };
 
     /** Without these attributes, a broker in trouble would look healthy. */
@@ -60,7 +67,17 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
         QueryExp isAtQuota = Query.and(
                 Query.lt(Query.attr("Tokens"), Query.value(1.0)), Query.gt(Query.attr("Throttled"), Query.value(0)));
         ObjectName users = new ObjectName(broker + ",user=*");
-        return new Reading(attributes, server.queryNames(users, isAtQuota).size());
+        Set<ObjectName> atQuota = server.queryNames(users, isAtQuota);
+        int clients = (int) atQuota.stream().filter(Reading::isOfClients).count();
+        ObjectName removal = new ObjectName(broker.toString().replace("ProducerIds", "ProducerIdsRemoval"));
+        if (server.isRegistered(removal)) {
+            attributes.put(ANSWER, server.getAttribute(removal, ANSWER));
+        }
+        return new Reading(attributes, atQuota.size() - clients, clients);
+    }
+
+    private static boolean isOfClients(ObjectName bean) {
+        return bean.getKeyProperty("user").replaceFirst("^\"", "").startsWith(Account.OF_CLIENTS);
     }
 
     /** @return null if it is missing or empty */
@@ -102,6 +119,32 @@ record Reading(Map<String, Object> attributes, int usersAtQuota) {
      */
     Long removalIdleSeconds() {
         return attributes.get("RemovalIdleSeconds") instanceof Long seconds ? seconds : null;
+    }
+
+    /** Returns the broker's answer to whether the agent can go, or null if it gives none. */
+    String removalAnswer() {
+        return text(ANSWER);
+    }
+
+    /** Returns that answer as true or false, or null if it is unknown. */
+    Boolean canRemove() {
+        String answer = removalAnswer();
+        return answer == null || answer.startsWith("Unknown") ? null : Boolean.valueOf(answer.startsWith("Yes"));
+    }
+
+    /** Returns what the command that stops the top client does, or null if there is none. */
+    String stopEffect() {
+        return lineOfStopAdvice(0);
+    }
+
+    String stopCommand() {
+        return lineOfStopAdvice(1);
+    }
+
+    private String lineOfStopAdvice(int index) {
+        String advice = text("StopAdvice");
+        String[] lines = advice == null ? new String[0] : advice.split("\n");
+        return lines.length == 2 ? lines[index] : null;
     }
 
     /** @return null if the agent does not say */

@@ -30,6 +30,7 @@ final class Table {
             table.append(detail("topic:", topic(row.reading())));
             table.append(detail("client:", row.reading().text("HeapTopClient")));
             table.append(detail("next:", row.next() == null ? "Nothing to do." : row.next()));
+            table.append(stop(row.reading()));
             table.append(detail("remove:", removal(row)));
         }
         return table.toString();
@@ -43,19 +44,36 @@ final class Table {
         return topic == null && isInTopics ? "none stands out: the " + kind + " are spread over several topics" : topic;
     }
 
-    /** Returns what a removal of the agent would cost, or null if that is unknown. */
+    /** The command has a line of its own, and is never cut, so that it can be copied. */
+    private static String stop(Reading reading) {
+        if (reading.stopCommand() == null) {
+            return "";
+        }
+        return detail("stop:", reading.stopEffect()) + " ".repeat(10) + Ascii.escape(reading.stopCommand()) + "\n";
+    }
+
+    /** Returns whether the agent can be removed, and whom that would cost, or null if unknown. */
     private static String removal(Row row) {
-        Long seconds = row.reading().removalIdleSeconds();
+        Reading reading = row.reading();
+        Long seconds = reading.removalIdleSeconds();
         // A broker that is starting has not loaded all producers yet.
         if (seconds == null || row.node().kind() == Node.Kind.STARTING) {
             return null;
         }
-        if (seconds < 0) {
+        String answer = reading.removalAnswer() == null ? "" : reading.removalAnswer() + " ";
+        // After a no, the good news would read like a yes.
+        boolean isMisleading = seconds < 0 && Boolean.FALSE.equals(reading.canRemove());
+        return (isMisleading ? answer : answer + forgotten(seconds)).strip();
+    }
+
+    private static String forgotten(long idleSeconds) {
+        if (idleSeconds < 0) {
             return "A restart without the agent would forget no producer.";
         }
-        String whom =
-                seconds < 60 ? "that may be active" : "that have been idle for at least " + Diagnosis.time(seconds);
-        return "A restart without the agent would forget producers " + whom + " (docs/install.md).";
+        String idle = idleSeconds < 60
+                ? "that the broker has not yet seen idle for a minute"
+                : "that have been idle for at least " + Diagnosis.time(idleSeconds);
+        return "A restart without the agent would forget producers " + idle + " (docs/install.md).";
     }
 
     private static List<String> cells(Row row) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
+import io.tollgate.kafka.heap.removal.RemovalCheck;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.snapshot.Mover;
 import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
@@ -71,6 +72,10 @@ public record BudgetProbe(HeapBudget budget) {
 
     public RemovalEstimate removal() {
         return budget.removal;
+    }
+
+    public RemovalCheck removalCheck() {
+        return budget.removalCheck;
     }
 
     public DiskSpace space() {

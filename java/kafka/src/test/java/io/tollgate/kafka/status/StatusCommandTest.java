@@ -100,13 +100,53 @@ class StatusCommandTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             -1   | would forget no producer
-            0    | would forget producers that may be active
+            0    | would forget producers that the broker has not yet seen idle for a minute
             7200 | would forget producers that have been idle for at least 2 h
             """)
     void it_says_what_a_removal_would_forget(long seconds, String words) throws Exception {
         String address = broker("PackedEntries=9 RemovalIdleSeconds=" + seconds);
         Run.status(address).assertSays(0, "remove: A restart without the agent " + words);
         Run.status("--json", address).assertSays(0, "\"removal_idle_seconds\": " + seconds + ",");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            Yes, really.   | true  | Yes, really. A restart without the agent would forget no producer.
+            No. Wait.      | false | No. Wait.
+            Unknown: busy. | null  | Unknown: busy. A restart without the agent would forget no producer.
+            """)
+    void it_says_whether_the_agent_can_be_removed(String answer, String inJson, String line) throws Exception {
+        String address = serve(Map.of(
+                "",
+                bean("RemovalIdleSeconds=-1"),
+                "kafka.server:type=ProducerIdsRemoval",
+                new FakeBean(name -> answer)));
+        Run table = Run.status(address);
+        table.assertSays(0);
+        assertTrue(table.output().strip().endsWith("remove: " + line), table.output());
+        Run.status("--json", address).assertSays(0, "\"can_remove\": " + inJson + ", \"remove\": \"" + answer);
+    }
+
+    @Test
+    void the_command_that_stops_a_client_is_never_cut() throws Exception {
+        String command = "kafka-configs.sh " + "x".repeat(600);
+        Map<String, Object> attributes = FakeBean.attributes("");
+        attributes.put("StopAdvice", "It can fail.\n" + command);
+        String address = serve(Map.of("", new FakeBean(attributes::get)));
+        Run.status(address).assertSays(0, "stop: It can fail. " + command);
+        Run.status("--json", address).assertSays(0, "\"stop_command\": \"" + command + "\"");
+    }
+
+    @Test
+    void a_throttled_client_id_is_no_throttled_user() throws Exception {
+        String client = ",user=" + ObjectName.quote("client.id checkout-* of user shop");
+        Run.status(serve(Map.of("", bean(""), client, user(0, 1))))
+                .assertSays(1, "watches; throttles 1 client ID by quota", "'Tollgate throttled client.id'");
+    }
+
+    @Test
+    void a_value_can_follow_an_equals_sign() throws Exception {
+        Run.status("--jmx-url=" + broker(""), "--timeout=60").assertSays(0, "watches");
     }
 
     @Test
@@ -322,6 +362,8 @@ class StatusCommandTest {
             --timeout                 | needs a value
             --timeout 0               | from 1 to
             --timeout --json          | needs a value
+            --timeout=                | needs a value
+            --timeout=0               | from 1 to
             --tls=false               | unknown option --tls=...
             -o yaml                   | json or table
             -H --port 9999            | -H needs a value

@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Keeps a broker's {@link Needs} on its disks, so that its next start knows whether it depends on
- * the agent.
+ * the agent. It also tells the log when that changes.
  *
  * <p>A need is written as soon as it arises. It goes only when the broker can tell that it is gone,
  * which it cannot while it starts or does not count its state. A coordinator also gives up its
@@ -64,6 +64,9 @@ public final class Dependence {
     @GuardedBy("this")
     private long windowBeganMs;
 
+    @GuardedBy("this")
+    private final StockLimitLog lines = new StockLimitLog();
+
     public Dependence(
             Jvm jvm,
             Planner planner,
@@ -94,6 +97,15 @@ public final class Dependence {
         }
     }
 
+    /** Whether the broker is beyond the stock limit, and only packing lets it hold its state. */
+    public boolean exists() {
+        return needsPackedEntries() || stockLimit.removalHeapBytes() > 0;
+    }
+
+    private boolean needsPackedEntries() {
+        return usage.packedEntries() > 0 && stockLimit.isExceeded();
+    }
+
     /** Lets the file thread bring the files up to date. Call it after the state was counted. */
     public synchronized void update() {
         boolean isCounted = planner.policy().isOn() && !brokers.isStarting();
@@ -103,7 +115,10 @@ public final class Dependence {
             mayCoordinate |= log.state().topic().equals(Coordinator.TOPIC);
         }
         long steps = (stockLimit.removalHeapBytes() + HEAP_STEP_BYTES - 1) / HEAP_STEP_BYTES;
-        Needs now = new Needs(usage.packedEntries() > 0 && stockLimit.isExceeded(), steps * HEAP_STEP_BYTES);
+        Needs now = new Needs(needsPackedEntries(), steps * HEAP_STEP_BYTES);
+        if (isCounted) {
+            lines.update(!now.equals(Needs.NONE), jvm.windowMs(), jvm.nowMs());
+        }
         long idHeapBytes = recentPeak(now.idHeapBytes(), isCounted && (usage.idMaps() > 0 || !mayCoordinate));
         Range range = new Range(Set.copyOf(disks), now, new Needs(now.entries() || !isCounted, idHeapBytes));
         if (!range.equals(requested)) {

@@ -57,6 +57,13 @@ public final class Brokers {
         return replicas;
     }
 
+    public long retentionMs(ProducerState log) {
+        return all.stream()
+                .mapToLong(broker -> broker.adapter.retentionMs(log))
+                .max()
+                .orElse(HeapAdapter.NO_RETENTION);
+    }
+
     boolean mayLead(ProducerState log) {
         return all.stream().anyMatch(broker -> broker.adapter.mayLead(log));
     }

@@ -27,6 +27,14 @@ public final class StockLimit {
         long available() {
             return Math.max(max - reserved, loadLimits.budget());
         }
+
+        /**
+         * Returns the room for the smallest entries that a replay may leave. It is under half of
+         * the heap, because those entries can have five batches each.
+         */
+        public long roomForReplay() {
+            return Math.max(max / 2 - reserved, max / 8);
+        }
     }
 
     /** The factor by which a heap must exceed its state, so that the garbage collector has room. */
@@ -97,6 +105,15 @@ public final class StockLimit {
     private long entryBytes(long furtherEntries) {
         long entries = usage.current(Kind.UNPACKED) / Limits.ENTRY_BYTES + usage.packedEntries() + furtherEntries;
         return entries * ObjectSizes.HERE.smallEntry();
+    }
+
+    /**
+     * Returns the entries with which a broker without the agent is safe, also if it has to replay
+     * them. Unlike the stock limit, this answer errs towards too few.
+     */
+    public long safeEntries() {
+        long beside = heap.available() - usage.idsAsUnpacked() - usage.current(Kind.TRANSACTIONS);
+        return Math.max(0, Math.min(heap.roomForReplay(), beside)) / ObjectSizes.HERE.smallEntry();
     }
 
     /**

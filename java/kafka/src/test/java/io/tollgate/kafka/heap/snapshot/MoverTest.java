@@ -122,7 +122,9 @@ class MoverTest extends Simulation {
         assertEquals(log.stored(), broker.jmx("StoredEntries"));
         assertEquals(log.producers().store().fileBytes(), broker.jmx("StoreBytes"));
 
-        assertEquals(2, lines("").size(), lines("")::toString);
+        assertEquals(3, lines("").size(), lines("")::toString);
+        assertEquals(1, lines("Tollgate is beyond the stock limit").size());
+        assertEquals(1, broker.jmx("BeyondStockLimit"));
         String line = lines(MOVES).get(0);
         assertTrue(line.contains("topic flooded") && line.contains("user leak (100 %; "), line);
         idle(WINDOW + MINUTE);

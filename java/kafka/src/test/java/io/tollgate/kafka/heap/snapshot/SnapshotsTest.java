@@ -250,7 +250,7 @@ class SnapshotsTest {
         start("enforce");
         probe().join(new GuardedBroker(machine, user -> ""));
         probe().tick();
-        String line = lines.soFar().get(1);
+        String line = lines.soFar().get(2);
         assertTrue(line.startsWith("Tollgate packs producers: ") && line.contains("took 3.0 MB"), line);
     }
 
