@@ -376,6 +376,7 @@ tests:
           - exp_labels: { severity: critical, job: kafka, instance: packs }
             exp_annotations:
               summary: "Tollgate cannot move producers to disk on packs"
+              source: unknown
               description: "A log directory is nearly full, or writes to it fail. The entries stay in the heap, and mode enforce refuses new producers of the heaviest clients that write there. If the entries fill the heap, the broker takes that directory offline. Search the broker's log for 'Tollgate cannot move producers': it names the directory and the cause. Enlarge or repair that disk, and stop the leaking client. Until then, do not restart the broker or switch to mode pack. Delete no files of Kafka or Tollgate by hand (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
 
   - name: a forecast
@@ -443,6 +444,7 @@ tests:
           - exp_labels: { severity: warning, job: kafka, instance: pauses }
             exp_annotations:
               summary: "Producer state on pauses reaches its heap limit if it grows again"
+              source: unknown
               description: "In mode enforce, Tollgate then refuses new producers of the heaviest clients. Search the broker's log for 'Tollgate expects': it names the application, any disk that fills up, and the fix (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
 
   - name: the alerts say whether the heap or a disk fills up
@@ -473,14 +475,17 @@ tests:
           - exp_labels: { severity: warning, job: kafka, instance: disk }
             exp_annotations:
               summary: "Producer state on disk has reached 72 % of its disk limit"
+              source: unknown
               description: &near "At 100 %, Tollgate in mode enforce refuses new producers of the heaviest clients, and their messages can fail. Run 'java -jar tollgate-kafka-agent.jar status' on that broker, or give it the broker's JMX_PORT, which is not the port in this alert. It names the topic, any disk that fills up, the fix and where to find the client (docs/status.md)."
           - exp_labels: { severity: warning, job: kafka, instance: both }
             exp_annotations:
               summary: "Producer state on both has reached 72 % of its heap limit"
+              source: unknown
               description: *near
           - exp_labels: { severity: warning, job: kafka, instance: heap }
             exp_annotations:
               summary: "Producer state on heap has reached 72 % of its heap limit"
+              source: unknown
               description: *near
       - eval_time: 20m
         alertname: TollgateExpectsHarm
@@ -488,18 +493,22 @@ tests:
           - exp_labels: { severity: warning, job: kafka, instance: disk }
             exp_annotations:
               summary: "Producer state on disk reaches its disk limit in 2h 0m 0s"
+              source: unknown
               description: &expects "In mode enforce, Tollgate then refuses new producers of the heaviest clients. Search the broker's log for 'Tollgate expects': it names the application, any disk that fills up, and the fix (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
           - exp_labels: { severity: warning, job: kafka, instance: both }
             exp_annotations:
               summary: "Producer state on both reaches its disk limit in 2h 0m 0s"
+              source: unknown
               description: *expects
           - exp_labels: { severity: warning, job: kafka, instance: heap }
             exp_annotations:
               summary: "Producer state on heap reaches its heap limit in 2h 0m 0s"
+              source: unknown
               description: *expects
           - exp_labels: { severity: warning, job: kafka, instance: paused }
             exp_annotations:
               summary: "Producer state on paused reaches its disk limit if it grows again"
+              source: unknown
               description: *expects
 
   - name: neither draining state nor a restart raises an alert anew
@@ -567,3 +576,48 @@ tests:
       - expr: 'count(ALERTS{alertstate="firing", alertname="TollgateNoMetrics"})'
         eval_time: 30m
         exp_samples: [{ labels: '{}', value: 4 }]
+
+  - name: the alerts name the client, and the stock limit is an event
+    interval: 1m
+    input_series:
+      # Its leak runs until minute 40. It is beyond the limit from minute 10 to 49, but for a restart.
+      - { series: 'tollgate_mode{job="kafka", instance="leader", mode="enforce"}', values: '1x90' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="leader"}', values: '1000x90' }
+      - { series: 'tollgate_admitted_producer_ids_total{job="kafka", instance="leader"}', values: '0+50x40 2000x50' }
+      - { series: 'tollgate_beyond_stock_limit{job="kafka", instance="leader"}', values: '0x9 1x19 0x2 1x16 0x40' }
+      - { series: 'tollgate_top_source{job="kafka", instance="leader", user="shop", client_id="checkout-*", topic="orders"}', values: '1x90' }
+      # It sees no client.
+      - { series: 'tollgate_mode{job="kafka", instance="follower", mode="enforce"}', values: '1x90' }
+      - { series: 'tollgate_beyond_stock_limit{job="kafka", instance="follower"}', values: '0x9 1x39 0x40' }
+      - { series: 'tollgate_top_source{job="kafka", instance="follower", topic="orders"}', values: '1x90' }
+      # After a leak, another application starts all its instances.
+      - { series: 'tollgate_mode{job="kafka", instance="deployed", mode="enforce"}', values: '1x90' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="deployed"}', values: '1000x90' }
+      - { series: 'tollgate_admitted_producer_ids_total{job="kafka", instance="deployed"}', values: '0x4 0+200x5 1000x80' }
+      - { series: 'tollgate_top_source{job="kafka", instance="deployed", user="shop", client_id="billing", topic="bills"}', values: '1x90' }
+      # Its budget holds all that its busiest client adds.
+      - { series: 'tollgate_mode{job="kafka", instance="calm", mode="enforce"}', values: '1x90' }
+      - { series: 'tollgate_admitted_producer_ids_total{job="kafka", instance="calm"}', values: '0+50x90' }
+      - { series: 'tollgate_top_source{job="kafka", instance="calm", user="shop", client_id="billing", topic="bills"}', values: '1x90' }
+    promql_expr_test:
+      - expr: 'group by (instance, user, client_id, topic) (last_over_time(ALERTS{alertname="TollgateClientLeaks", alertstate="firing"}[90m]))'
+        eval_time: 90m
+        exp_samples:
+          - { labels: '{instance="leader", user="shop", client_id="checkout-*", topic="orders"}', value: 1 }
+      - { expr: 'ALERTS{alertname="TollgateClientLeaks"}', eval_time: 46m, exp_samples: [] }
+      - { expr: 'ALERTS{alertname="TollgateBeyondStockLimit"}', eval_time: 9m, exp_samples: [] }
+      - { expr: 'ALERTS{alertname="TollgateBeyondStockLimit"}', eval_time: 66m, exp_samples: [] }
+    alert_rule_test:
+      - eval_time: 31m
+        alertname: TollgateBeyondStockLimit
+        exp_alerts:
+          - exp_labels: { severity: warning, job: kafka, instance: leader }
+            exp_annotations:
+              summary: "leader depends on Tollgate: a stock broker could not hold its producer state"
+              source: "user shop, client.id checkout-*, topic orders"
+              description: &beyond "Nothing is lost and nobody is refused. But keep the agent on this broker and on its replicas, and check each new Kafka version first. Stop the leak. This alert ends when Kafka has expired the state, but remove the agent only when 'java -jar tollgate-kafka-agent.jar status' says yes (docs/install.md#remove)."
+          - exp_labels: { severity: warning, job: kafka, instance: follower }
+            exp_annotations:
+              summary: "follower depends on Tollgate: a stock broker could not hold its producer state"
+              source: "user unknown, client.id unknown, topic orders"
+              description: *beyond

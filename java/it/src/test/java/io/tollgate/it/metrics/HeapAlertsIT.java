@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.tollgate.it.Ci;
 import io.tollgate.it.NeedsTools;
 import io.tollgate.it.agent.Eventually;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -232,10 +234,25 @@ class HeapAlertsIT {
         assertPanelShows("tollgate_packed_entries", "PackedEntries");
         assertTrue(prometheus.value("tollgate_store_written_bytes_total") >= twoBudgets);
         assertFirstRow(0);
-        assertEquals(Set.of("TollgatePacksProducers"), activeAlerts());
+        Eventually.assertEquals(
+                Set.of("TollgatePacksProducers", "TollgateClientLeaks", "TollgateBeyondStockLimit"),
+                this::activeAlerts);
+        assertSourceIsNamed("ALERTS{alertname=\"TollgateClientLeaks\"}");
+        assertSourceIsNamed(Dashboard.queriesOf("Top source on each broker").get(0));
+        assertEquals(1.0, titled("Top source on each broker"));
         assertStatus(1, "keeps producers on disk", TOPIC, (String) broker.attribute(Guarded.TOTALS, "HeapFix"));
         // The alert tells the operator to search for this line.
         Eventually.assertContains("Tollgate moves producers to disk", broker::log);
+    }
+
+    private void assertSourceIsNamed(String query) throws Exception {
+        JsonNode series = prometheus.query(query);
+        assertEquals(1, series.size(), series.toString());
+        assertEquals(
+                List.of("ANONYMOUS", "leak\\u001b[2J\\u009b\\n", TOPIC),
+                Stream.of("user", "client_id", "topic")
+                        .map(label -> series.at("/0/metric/" + label).asText())
+                        .toList());
     }
 
     /** Transactional IDs cannot leave the heap. */
@@ -321,7 +338,7 @@ class HeapAlertsIT {
     private String assertStatus(int exitStatus, String... parts) throws Exception {
         Status status = Status.of(List.of(broker));
         assertEquals(exitStatus, status.exitStatus(), status.output());
-        assertTrue(status.output().matches("([ -~]+\n){3,7}"), status.output());
+        assertTrue(status.output().matches("([ -~]+\n){3,9}"), status.output());
         for (String part : parts) {
             assertTrue(status.output().contains(part), part + " is not in:\n" + status.output());
         }
