@@ -21,7 +21,9 @@ public final class Lines implements AutoCloseable {
             @Override
             public void println(String line) {
                 super.println(line);
-                listener.accept(line);
+                if (isOfAgent(line)) {
+                    listener.accept(line);
+                }
             }
         });
     }
@@ -34,8 +36,13 @@ public final class Lines implements AutoCloseable {
     public List<String> soFar() {
         return caught.toString(StandardCharsets.UTF_8)
                 .lines()
-                .filter(line -> !line.startsWith("SLF4J"))
+                .filter(Lines::isOfAgent)
                 .toList();
+    }
+
+    /** slf4j complains of its missing provider in whichever test logs first. */
+    private static boolean isOfAgent(String line) {
+        return !line.startsWith("SLF4J");
     }
 
     @Override
