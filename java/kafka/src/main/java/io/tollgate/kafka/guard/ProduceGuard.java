@@ -9,6 +9,7 @@ import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.guard.Produce.Write;
+import io.tollgate.kafka.guard.ProducerIdQuota.Sender;
 import io.tollgate.kafka.guard.Verdict.Refuse;
 import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.heap.policy.NewEntries;
@@ -278,8 +279,10 @@ final class ProduceGuard implements AutoCloseable {
         int throttleMs = tellClient ? refuse.throttleMs() : Math.min(refuse.throttleMs(), MAX_UNTOLD_MS);
         Throttle throttle = held.throttle(user, produce.client(), throttleMs, tellClient, nowMs);
         List<Batch> expected = produce.expectedBack();
+        // Nothing may fail after the answer, or Kafka would handle the request, too.
+        Bucket bucket = quota.bucket(user, produce.client(), nowMs);
         // Before the answer, because the client may send the next batch as soon as it has that.
-        refused.refused(quota.sender(user, produce.client(), nowMs), expected, nowMs);
+        refused.refused(new Sender(user, bucket.source()), expected, nowMs);
         try {
             broker.refuse(produce.request(), errorCode, message, throttle);
         } catch (Throwable e) {
@@ -287,7 +290,7 @@ final class ProduceGuard implements AutoCloseable {
             throw e;
         }
         if (refuse.cause() == Cause.QUOTA) {
-            quota.logRefusal(user, produce.client(), nowMs);
+            quota.logRefusal(bucket.account(), produce.client(), nowMs);
         } else if (refuse.cause() == Cause.HEAP && produce.isTransactional()) {
             waits.warnOfLoss(user, produce.client(), heap::describeGauge, nowMs);
         }

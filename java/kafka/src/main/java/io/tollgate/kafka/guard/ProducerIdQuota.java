@@ -128,9 +128,9 @@ final class ProducerIdQuota implements AutoCloseable {
         return new Bucket(Account.ofUser(user), engine, users.principal(user, nowMs), sharedBySource, source);
     }
 
-    /** Logs that a request was refused for its quota. */
-    void logRefusal(String user, Client client, long nowMs) {
-        throttles.add(bucket(user, client, nowMs).account(), client, nowMs);
+    /** Logs that a request was refused for its quota. It is answered, so this throws nothing. */
+    void logRefusal(Account account, Client client, long nowMs) {
+        throttles.add(account, client, nowMs);
     }
 
     /**

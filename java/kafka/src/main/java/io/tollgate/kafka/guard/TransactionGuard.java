@@ -5,6 +5,7 @@ import io.tollgate.kafka.broker.BrokerAdapter.Presence;
 import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.Throttle;
 import io.tollgate.kafka.broker.TransactionAdapter;
+import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Requester;
@@ -159,9 +160,11 @@ final class TransactionGuard {
         boolean tellClient = RefusalCode.takesThrottleTimeInTransactions(client.software(), broker.version(request));
         int waitMs = tellClient ? throttleMs : Math.min(throttleMs, MAX_UNTOLD_MS);
         Throttle throttle = held.throttle(user, client, waitMs, tellClient, nowMs);
+        // Nothing may fail after the answer, or Kafka would handle the request, too.
+        Account account = quota.bucket(user, client, nowMs).account();
         transactions.refuse(request, errorCode, cause.message(user, throttleMs), throttle);
         if (cause == Cause.QUOTA) {
-            quota.logRefusal(user, client, nowMs);
+            quota.logRefusal(account, client, nowMs);
         } else {
             waits.warnOfLoss(user, client, heap::describeGauge, nowMs);
         }
