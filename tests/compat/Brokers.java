@@ -315,7 +315,7 @@ public final class Brokers {
                                     .get("producer_ids_rate")
                             == 300.0);
             use("a client ID can have a producer_ids_rate", () -> alter(admin, "client-id", "a", 5.0));
-            logs("Tollgate ignores producer_ids_rate of ");
+            logs("Tollgate quota changed: client.id a may use 5 ");
             alter(admin, "client-id", "a", null);
             use(
                     "kafka-configs sets producer_ids_rate",
