@@ -367,6 +367,8 @@ public final class SnapshotLoads {
             clear();
             usage.addEntries(Math.max(0, added));
             mover.assist(log);
+            // A recovery may drop this state without using it, and its failure would go with it.
+            log.state().producers().requireNoFailure();
             afterPart.run();
         }
 
