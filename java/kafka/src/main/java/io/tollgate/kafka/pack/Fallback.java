@@ -35,12 +35,11 @@ record Fallback(
     /**
      * Returns the file that should become full again, because the newest one has no fallback.
      *
-     * @param linked the files that a snapshot links to, the oldest first
+     * @param dependents the linked delta files that need the newest file, the oldest first
      */
-    Optional<PackedFile> toRestore(List<PackedFile> linked, PackedFile newest) throws IOException {
-        Optional<PackedFile> youngest = linked.stream()
-                .filter(file ->
-                        isLoadable(snapshots.get(file.id())) && newest.id().equals(file.base()))
+    Optional<PackedFile> toRestore(List<PackedFile> dependents, PackedFile newest) throws IOException {
+        Optional<PackedFile> youngest = dependents.stream()
+                .filter(file -> isLoadable(snapshots.get(file.id())))
                 .reduce((older, younger) -> younger);
         boolean isDue = youngest.isPresent()
                 && isNeededFor(newest)
@@ -52,11 +51,20 @@ record Fallback(
     private boolean isNeededFor(PackedFile newest) throws IOException {
         for (long offset : listing.snapshots().headSet(newest.id().offset())) {
             SplitSnapshot snapshot = folder.snapshotAt(offset);
-            if (snapshot != null && !snapshot.needsFile(nowMs, expirationMs) && isLoadable(snapshot)) {
+            if (snapshot != null && standsAlone(snapshot) && isLoadable(snapshot)) {
                 return false;
             }
         }
         return true;
+    }
+
+    /**
+     * Whether a snapshot needs no packed entries. If those have expired, it must still have its
+     * emptied file, which a start with a longer expiration would otherwise miss.
+     */
+    private boolean standsAlone(SplitSnapshot snapshot) {
+        return !snapshot.isSplit()
+                || !snapshot.needsFile(nowMs, expirationMs) && snapshots.containsKey(snapshot.fileId());
     }
 
     /**

@@ -13,9 +13,10 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * One round of cleaning, which keeps a log's packed files small. The agent keeps Kafka's producer
@@ -333,11 +334,25 @@ public final class PackedFileCleaner {
 
     /** Makes an older file full again, if the newest file has no fallback. */
     private void restore(Fallback fallback, PackedFile newest) throws IOException {
-        Optional<PackedFile> older =
-                fallback.toRestore(linked.stream().map(files::get).toList(), newest);
-        if (older.isPresent() && isIntact(older.get()) && isIntact(newest)) {
-            replace(older.get(), null, Rewrite.withBase(older.get(), newest, this::isLive));
+        List<PackedFile> dependents = linked.stream()
+                .map(files::get)
+                .filter(file -> basesOf(file).contains(newest))
+                .toList();
+        PackedFile file = fallback.toRestore(dependents, newest).orElse(null);
+        // A snapshot that Kafka cannot load may lie between this one and the newest.
+        for (PackedFile base : file == null ? List.<PackedFile>of() : basesOf(file)) {
+            if (!isIntact(file) || !isIntact(base)) {
+                return;
+            }
+            file = replace(file, base.base(), Rewrite.withBase(file, base, this::isLive));
         }
+    }
+
+    /** Returns a file's base, the base of that one, and so on, as far as they exist. */
+    private List<PackedFile> basesOf(PackedFile file) {
+        return Stream.iterate(files.get(file.base()), Objects::nonNull, base -> files.get(base.base()))
+                .limit(files.size())
+                .toList();
     }
 
     /** Whether a full file has far more entries than its log, and a trim may remove some. */

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.NavigableMap;
@@ -233,6 +234,29 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log, PackedFileCleaner.
         clean();
         assertEquals(PackedFile.HEADER_BYTES, Files.size(Listing.packed(directory, 1_000)));
         assertEquals(List.of(1_000L, 4_000L), fullFiles());
+    }
+
+    @Test
+    void an_expired_snapshot_that_has_lost_its_file_spares_nothing() throws Exception {
+        rollSegments(1);
+        nowMs += DAY_MS / 2;
+        rollSegments(3);
+        nowMs += DAY_MS / 2;
+        Files.delete(Listing.packed(directory, 1_000));
+        clean();
+        assertEquals(List.of(3_000L, 4_000L), fullFiles());
+    }
+
+    @Test
+    void a_cut_snapshot_before_the_newest_is_passed_over_for_the_fallback() throws Exception {
+        rollSegments(5);
+        Path cut = Listing.snapshot(directory, 4_000);
+        Files.write(cut, Arrays.copyOf(Files.readAllBytes(cut), (int) SplitSnapshot.bytesFor(0) + 1));
+        Files.delete(segment(0));
+        clean();
+        assertEquals(List.of(3_000L, 5_000L), fullFiles());
+        Files.delete(Listing.packed(directory, 5_000));
+        assertEquals(promised.get(3_000L), load(3_000));
     }
 
     @Test
