@@ -322,7 +322,7 @@ test-java-all: engine-jni cli reports broker-jars
 # the two ends, and this one on the generations between them. kafka-versions.txt says which of those
 # also gets the longer tests.
 EACH_GENERATION := EachVersionIT,FitIT,TelemetryIT
-LONG_GENERATION := HeapVersionsIT,TransactionalIdsIT,PackedIdsIT,LivesIT
+LONG_GENERATION := HeapVersionsIT,TransactionalIdsIT,PackedIdsIT
 test-generations: engine-jni
 	scripts/broker-jars ci
 	$(IT) -Dkafka.versions=ci -Dit.test=$(EACH_GENERATION)

@@ -56,7 +56,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-policy SEEDS=3000, test-lives, soak]
+        target: [test-policy SEEDS=3000, test-lives, test-lives KAFKA=3.9.2-scala212, soak]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
