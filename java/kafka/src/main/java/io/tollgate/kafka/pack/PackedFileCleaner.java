@@ -13,10 +13,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 
 /**
  * One round of cleaning, which keeps a log's packed files small. The agent keeps Kafka's producer
@@ -88,7 +87,7 @@ public final class PackedFileCleaner {
     /** The packed files in the directory that have a valid header. */
     private final Map<FileId, PackedFile> files = new HashMap<>();
     /** The packed files that a snapshot links to, the oldest first. */
-    private final Set<FileId> linked =
+    private final NavigableSet<FileId> linked =
             new TreeSet<>(Comparator.comparingLong(FileId::offset).thenComparingInt(FileId::number));
     /** The split snapshots that have a file with their offset in its name. */
     private final Map<FileId, SplitSnapshot> snapshots = new HashMap<>();
@@ -334,25 +333,24 @@ public final class PackedFileCleaner {
 
     /** Makes an older file full again, if the newest file has no fallback. */
     private void restore(Fallback fallback, PackedFile newest) throws IOException {
-        List<PackedFile> dependents = linked.stream()
-                .map(files::get)
-                .filter(file -> basesOf(file).contains(newest))
-                .toList();
-        PackedFile file = fallback.toRestore(dependents, newest).orElse(null);
+        PackedFile file = fallback.toRestore(dependentsOf(newest), newest).orElse(null);
         // A snapshot that Kafka cannot load may lie between this one and the newest.
-        for (PackedFile base : file == null ? List.<PackedFile>of() : basesOf(file)) {
-            if (!isIntact(file) || !isIntact(base)) {
-                return;
-            }
+        while (file != null && !file.isFull() && isIntact(file) && isIntact(files.get(file.base()))) {
+            PackedFile base = files.get(file.base());
             file = replace(file, base.base(), Rewrite.withBase(file, base, this::isLive));
         }
     }
 
-    /** Returns a file's base, the base of that one, and so on, as far as they exist. */
-    private List<PackedFile> basesOf(PackedFile file) {
-        return Stream.iterate(files.get(file.base()), Objects::nonNull, base -> files.get(base.base()))
-                .limit(files.size())
-                .toList();
+    /** Returns the linked files that need a full file, directly or not, the oldest first. */
+    private List<PackedFile> dependentsOf(PackedFile full) {
+        Set<FileId> chain = new HashSet<>(Set.of(full.id()));
+        for (FileId id : linked.descendingSet()) {
+            if (chain.contains(files.get(id).base())) {
+                chain.add(id);
+            }
+        }
+        chain.remove(full.id());
+        return linked.stream().filter(chain::contains).map(files::get).toList();
     }
 
     /** Whether a full file has far more entries than its log, and a trim may remove some. */
