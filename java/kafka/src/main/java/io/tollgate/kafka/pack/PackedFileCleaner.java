@@ -226,7 +226,7 @@ public final class PackedFileCleaner {
             if (!needed.contains(file.id()) && file.id().offset() < unknownFrom) {
                 delete(file.path());
                 files.remove(file.id());
-                folder.deleted(file.id());
+                folder.needsNoSync(file.id());
             }
         }
         for (Path path : List.copyOf(unreadable)) {
@@ -414,6 +414,7 @@ public final class PackedFileCleaner {
             folder.change(view, () -> Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE));
             // The rename must be durable before the file's old base is deleted.
             FileParts.sync(view.listing().directory());
+            folder.needsNoSync(id);
             files.put(id, written);
             return written;
         } finally {

@@ -362,8 +362,9 @@ public final class PackedFolder {
         return !unsynced.contains(id) && !syncFailed.contains(id);
     }
 
-    /** Notes that the cleaner has deleted this packed file. */
-    void deleted(FileId id) {
+    /** Notes that the cleaner has deleted this packed file, or replaced it with a synced one. */
+    void needsNoSync(FileId id) {
+        unsynced.remove(id);
         syncFailed.remove(id);
     }
 
