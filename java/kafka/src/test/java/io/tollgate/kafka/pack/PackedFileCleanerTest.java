@@ -294,6 +294,19 @@ class PackedFileCleanerTest implements PackedFileCleaner.Log, PackedFileCleaner.
     }
 
     @Test
+    void a_file_that_the_cleaner_has_emptied_waits_for_no_sync() throws Exception {
+        rollSegments(2);
+        for (int segment = 0; segment < 2; segment++) {
+            flood(1_000);
+            snapshot();
+        }
+        recoveryPoint = 2_000;
+        nowMs += DAY_MS;
+        clean();
+        assertEquals(List.of(2_000L, 3_000L, 4_000L), largeSnapshots());
+    }
+
+    @Test
     void snapshots_that_wait_for_their_sync_are_not_among_the_two_newest() throws Exception {
         rollSegments(2);
         for (int segment = 0; segment < 2; segment++) {
