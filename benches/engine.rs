@@ -1,6 +1,6 @@
 //! Measures the parts that read no clock: the engine, and the token bucket.
 
-use crate::rings::{RATE, xxh3};
+use crate::rings::{RATE, hash};
 use crate::streams::Random;
 use crate::turns::{best, count, print};
 use fastbloom::AtomicBloomFilter;
@@ -29,7 +29,7 @@ pub fn known_keys() {
     (0..PER_LAYER).for_each(|key| _ = engine.remember(&alice, key, 0));
     for key in 0..LAYERS * PER_LAYER {
         assert_eq!(engine.remember(&alice, key, time_of(key)), Decision::Known);
-        peer.insert_hash(xxh3(key));
+        peer.insert_hash(hash(key));
     }
     let newest = (LAYERS - 1) * PER_LAYER..LAYERS * PER_LAYER;
     let now_ms = time_of(newest.start);
@@ -47,7 +47,7 @@ pub fn known_keys() {
         [
             &mut |keys| count(keys, |&key| engine.track(&alice, key, now_ms) == Decision::Known),
             &mut |keys| keys.chunks(BATCH).map(&mut track_batch).sum(),
-            &mut |keys| count(keys, |&key| peer.contains_hash(xxh3(key))),
+            &mut |keys| count(keys, |&key| peer.contains_hash(hash(key))),
         ],
     );
     assert_eq!((before.layers, before.re_recorded), (LAYERS, engine.stats(&alice, now_ms).re_recorded));

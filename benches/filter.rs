@@ -1,14 +1,18 @@
 //! Measures a filter that has had a steady stream of its expected keys for more than a window.
 
 use crate::clock::{WINDOW, next_period, since};
-use crate::rings::{FastbloomRing, Key, RATE, SbbfRing, xxh3};
+use crate::cuckoo::Cuckoo;
+use crate::rings::{FastbloomRing, RATE, SbbfRing, hash};
 use crate::streams::{Mix, Random, Zipf};
 use crate::turns::{best, count, print, turn};
+use std::hash::Hash;
+use std::ops::Range;
 use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::time::{Instant, UNIX_EPOCH};
-use tollgate::LayeredBloomFilter;
+use tollgate::{AsKey, LayeredBloomFilter};
 
 const RING: &str = "fastbloom in a ring";
+const CUCKOO: &str = "cuckoo-clock";
 const MILLION: u64 = 1_000_000;
 /// In the last of so many periods, a filter drops its first layer.
 const PERIODS_TO_FILL: u64 = 5;
@@ -54,23 +58,23 @@ impl Race {
     }
 
     /// Begins a period with these keys, which are not timed.
-    fn fill_period(&mut self, keys: &[impl Key]) {
+    fn fill_period(&mut self, keys: &[impl AsKey + Hash]) {
         next_period();
         self.ours.insert_many(keys);
-        self.ring.fill(keys.iter().map(Key::hash_for_peer));
+        self.ring.fill(keys.iter().map(hash));
     }
 
     fn contains(&self, keys: &[u64]) -> [f64; 2] {
         let ring = &self.ring;
         let mut ours = |keys: &[u64]| count(keys, |key| self.ours.contains(key));
-        let mut peers = |keys: &[u64]| count(keys, |&key| ring.contains(ring.rotate(), xxh3(key)));
+        let mut peers = |keys: &[u64]| count(keys, |&key| ring.contains(ring.rotate(), hash(key)));
         best(keys, PER_TURN, 100, [&mut ours, &mut peers])
     }
 
-    fn insert<K: Key>(&self, keys: &[K], per_turn: usize, new_percent: usize) -> [f64; 2] {
+    fn insert<K: AsKey + Hash>(&self, keys: &[K], per_turn: usize, new_percent: usize) -> [f64; 2] {
         let ring = &self.ring;
         let mut ours = |keys: &[K]| count(keys, |key| self.ours.insert(key));
-        let mut peers = |keys: &[K]| count(keys, |key| ring.insert(ring.rotate(), key.hash_for_peer()));
+        let mut peers = |keys: &[K]| count(keys, |key| ring.insert(ring.rotate(), hash(key)));
         best(keys, per_turn, new_percent, [&mut ours, &mut peers])
     }
 
@@ -104,7 +108,7 @@ pub fn million() {
     let our_batch = |keys: &[u64]| race.ours.contains_many(keys).into_iter().filter(|&is_in| is_in).count();
     let peers_batch = |keys: &[u64]| {
         let newest = race.ring.rotate();
-        count(keys, |&key| race.ring.contains(newest, xxh3(key)))
+        count(keys, |&key| race.ring.contains(newest, hash(key)))
     };
     let mut ours = |keys: &[u64]| keys.chunks(BATCH).map(our_batch).sum();
     let mut peers = |keys: &[u64]| keys.chunks(BATCH).map(peers_batch).sum();
@@ -160,13 +164,49 @@ pub fn new_keys() {
     let mut ring = SbbfRing::new(MILLION / 3);
     let mut mix = Mix::new();
     let mut ours = |keys: &[u64]| count(keys, |key| filter.insert(key));
-    let mut peers = |keys: &[u64]| count(keys, |&key| ring.insert(xxh3(key)));
+    let mut peers = |keys: &[u64]| count(keys, |&key| ring.insert(hash(key)));
     let mut period = || {
         let keys = Vec::from_iter(mix.new_keys(MILLION / 3));
         [turn(&mut ours, &keys, 100), turn(&mut peers, &keys, 100)]
     };
     best_period(PERIODS_TO_FILL, &mut period);
     print("Filter: insert a new key", "sbbf-rs in a ring", "ns", best_period(6, period));
+}
+
+/// Returns a filter and a cuckoo filter that have had a steady stream of a million keys a window.
+fn filled_with_cuckoo() -> (LayeredBloomFilter, Cuckoo, Mix) {
+    let (filter, cuckoo, mut mix) = (filter_for(MILLION), Cuckoo::fastest(4 * MILLION / 3), Mix::new());
+    for _ in 0..PERIODS_TO_FILL {
+        next_period();
+        cuckoo.end_period();
+        mix.begin_period();
+        let keys = mix.new_keys(MILLION / 3);
+        filter.insert_many(keys.clone());
+        keys.for_each(|key| _ = cuckoo.insert(key));
+    }
+    (filter, cuckoo, mix)
+}
+
+/// The peer reads no clock. Its turn of inserts includes the scan that expires its keys.
+pub fn beside_cuckoo() {
+    let (filter, cuckoo, mut mix) = filled_with_cuckoo();
+    let recent = mix.recent();
+    let keys = Random::new().draw(&(recent.end - MILLION..recent.end), LOOKUPS / 2);
+    let mut ours = |keys: &[u64]| count(keys, |key| filter.contains(key));
+    let mut peers = |keys: &[u64]| count(keys, |&key| cuckoo.contains(key));
+    print("Filter: look up a key", CUCKOO, "ns", best(&keys, PER_TURN, 100, [&mut ours, &mut peers]));
+
+    let mut ours = |keys: &[u64]| count(keys, |key| filter.insert(key));
+    let mut peers = |keys: &[u64]| {
+        cuckoo.end_period();
+        count(keys, |&key| cuckoo.insert(key))
+    };
+    let times = best_period(3, || {
+        mix.begin_period();
+        let keys = mix.draw(2 * MILLION / 3, MILLION / 3);
+        [turn(&mut ours, &keys, 50), turn(&mut peers, &keys, 50)]
+    });
+    print("Filter: insert, 50 % repeats", CUCKOO, "ns", times);
 }
 
 /// Lets two threads insert half of `keys` each, and returns how many were new.
@@ -191,7 +231,7 @@ fn on_two_threads(keys: &[u64], insert: impl Fn(u64) -> bool + Sync) -> usize {
 pub fn two_threads() {
     let Race { ours, ring, per_period, mut mix } = Race::filled(MILLION);
     let mut ours = |keys: &[u64]| on_two_threads(keys, |key| ours.insert(key));
-    let mut peers = |keys: &[u64]| on_two_threads(keys, |key| ring.insert(ring.rotate(), xxh3(key)));
+    let mut peers = |keys: &[u64]| on_two_threads(keys, |key| ring.insert(ring.rotate(), hash(key)));
     let times = best_period(8, || {
         let keys = Vec::from_iter(mix.new_keys(per_period));
         [turn(&mut ours, &keys, 100), turn(&mut peers, &keys, 100)]
@@ -199,17 +239,28 @@ pub fn two_threads() {
     print("Filter: insert a new key, on two threads", RING, "ns", times);
 }
 
-/// The bits for each key of a window, at their highest in the third and the fourth window.
-pub fn memory() {
+/// Returns the most bits that a filter takes for each key of a window, in its third and its fourth
+/// window. `keys` returns those of the next period.
+fn bits_for_a_key(mut keys: impl FnMut() -> Range<u64>) -> f64 {
     let filter = filter_for(MILLION);
-    let mut mix = Mix::new();
     let bytes_after_period = |_| {
         next_period();
-        filter.insert_many(mix.new_keys(MILLION / 3));
+        filter.insert_many(keys());
         filter.memory_bytes()
     };
     let bytes: Vec<_> = (0..12).map(bytes_after_period).collect();
     assert_eq!(filter.lost_keys(), 0);
-    let bits = [8 * bytes[6..].iter().max().unwrap(), FastbloomRing::new(MILLION / 3).bits() as u64];
-    print("Filter: memory for a key", RING, "bits", bits.map(|bits| bits as f64 / MILLION as f64));
+    (8 * bytes[6..].iter().max().unwrap()) as f64 / MILLION as f64
+}
+
+pub fn memory() {
+    let mut mix = Mix::new();
+    let of_ring = FastbloomRing::new(MILLION / 3).bits() as f64 / MILLION as f64;
+    print("Filter: memory for a key", RING, "bits", [bits_for_a_key(|| mix.new_keys(MILLION / 3)), of_ring]);
+
+    // Such a key is in each layer of a filter, but only once in a cuckoo filter.
+    let cuckoo = Cuckoo::smallest(MILLION);
+    assert!((0..MILLION).filter(|&key| !cuckoo.insert(key)).count() as f64 <= RATE * MILLION as f64);
+    let bits = [bits_for_a_key(|| 0..MILLION), cuckoo.bits() as f64 / MILLION as f64];
+    print("Filter: memory for a key that keeps coming", CUCKOO, "bits", bits);
 }

@@ -3,6 +3,7 @@
 //! turns.rs has the method. An argument chooses the comparisons whose names begin with it.
 
 mod clock;
+mod cuckoo;
 mod engine;
 mod filter;
 mod governors;
@@ -15,12 +16,13 @@ mod turns;
 use std::env;
 use std::process::Command;
 
-const COMPARISONS: [(&str, fn()); 11] = [
+const COMPARISONS: [(&str, fn()); 12] = [
     ("filter/million", filter::million),
     ("filter/default-clock", filter::with_default_clock),
     ("filter/small", filter::small),
     ("filter/strings", filter::strings),
     ("filter/new", filter::new_keys),
+    ("filter/cuckoo", filter::beside_cuckoo),
     ("filter/threads", filter::two_threads),
     ("filter/memory", filter::memory),
     ("limiter/large", limiter::large_tenants),

@@ -5,36 +5,18 @@
 
 use crate::clock::{PERIOD_SECONDS, since};
 use fastbloom::{AtomicBloomFilter, BloomFilter};
+use foldhash::fast::FixedState;
+use std::hash::{BuildHasher, Hash};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Instant;
-use tollgate::AsKey;
-use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The false-positive rate of each filter.
 pub const RATE: f64 = 0.001;
 
 /// The hash of the peers, whose default is slower.
 #[inline]
-pub fn xxh3(key: u64) -> u64 {
-    xxh3_64_with_seed(&key.to_le_bytes(), 42)
-}
-
-pub trait Key: AsKey {
-    fn hash_for_peer(&self) -> u64;
-}
-
-impl Key for u64 {
-    #[inline]
-    fn hash_for_peer(&self) -> u64 {
-        xxh3(*self)
-    }
-}
-
-impl Key for String {
-    #[inline]
-    fn hash_for_peer(&self) -> u64 {
-        xxh3_64_with_seed(self.as_bytes(), 42)
-    }
+pub fn hash(key: impl Hash) -> u64 {
+    FixedState::with_seed(42).hash_one(key)
 }
 
 /// Takes no lock. It may call a key new in two threads, and may lose one while a layer is cleared.

@@ -14,10 +14,11 @@ const PAGE: &str = "docs/library-measurements.md";
 /// A range of fewer processes says too little to be published.
 const MIN_PROCESSES: usize = 5;
 /// The rows that README.md shows, with their peers and the sizes for which they hold.
-const IN_README: [(&str, &str, &str); 5] = [
+const IN_README: [(&str, &str, &str); 6] = [
     ("Engine in Java: track a known producer ID", "commons-collections", "a million IDs"),
+    ("KIP-936's class: track a known ID", "the KIP's design, tuned", "1,000 users of 8 IDs"),
+    ("KIP-936's class: track a new ID, small users", "the KIP's design, tuned", "1,000 users of 32 IDs"),
     ("Filter: look up a key", "fastbloom in a ring", "a million keys"),
-    ("Filter: insert a new key, on two threads", "fastbloom in a ring", "a million keys"),
     ("Limiter: check 1,000 active keys at once", "a map of maps", "1,000 tenants of 1,000 keys"),
     ("Limiter: refuse a key", "governor with DashMap", "1,000 tenants of 1,000 keys"),
 ];

@@ -49,7 +49,8 @@ fn report(directory: &Path, times: &[f64]) -> String {
     let rows = [
         "Engine in Java: track a known producer ID\tcommons-collections",
         "Filter: look up a key\tfastbloom in a ring",
-        "Filter: insert a new key, on two threads\tfastbloom in a ring",
+        "KIP-936's class: track a known ID\tthe KIP's design, tuned",
+        "KIP-936's class: track a new ID, small users\tthe KIP's design, tuned",
         "Limiter: check 1,000 active keys at once\ta map of maps",
         "Limiter: refuse a key\tgovernor with DashMap",
         "Limiter: refuse a key\ta map of maps",
@@ -86,9 +87,9 @@ fn a_published_range_covers_each_process() {
 #[test]
 fn a_later_run_is_compared_with_the_page_and_a_short_one_leaves_it_alone() {
     let directory = pages("later");
-    assert!(report(&directory, &[72.0; 5]).contains("0 of 6 medians"));
+    assert!(report(&directory, &[72.0; 5]).contains("0 of 7 medians"));
     let page = words_of(&directory.join("docs/library-measurements.md"));
-    assert!(report(&directory, &[74.0; 4]).contains("6 of 6 medians"));
+    assert!(report(&directory, &[74.0; 4]).contains("7 of 7 medians"));
     assert!(report(&directory, &[110.0; 4]).contains("1.10 is not within 0.7 to 0.75"));
     assert_eq!(words_of(&directory.join("docs/library-measurements.md")), page);
 }

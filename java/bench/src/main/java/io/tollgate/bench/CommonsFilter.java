@@ -26,13 +26,14 @@ final class CommonsFilter {
 
     static final int PER_WINDOW = (LAYERS - 1) * PER_LAYER;
 
-    private final Shape shape = Shape.fromNP(PER_LAYER, FALSE_POSITIVE_RATE / LAYERS);
+    private final Shape shape;
     private final LayeredBloomFilter<SimpleBloomFilter> filter;
     private final LongSupplier clockMs;
     private volatile SimpleBloomFilter newest;
     private volatile long nextLayerMs;
 
-    CommonsFilter(LongSupplier clockMs) {
+    CommonsFilter(int perLayer, LongSupplier clockMs) {
+        shape = Shape.fromNP(perLayer, FALSE_POSITIVE_RATE / LAYERS);
         this.clockMs = clockMs;
         LayerManager.Builder<SimpleBloomFilter> layers = LayerManager.builder();
         layers.setSupplier(() -> new SimpleBloomFilter(shape));
@@ -46,11 +47,16 @@ final class CommonsFilter {
     /** Returns whether the key was new. */
     boolean insert(long key) {
         long nowMs = clockMs.getAsLong();
-        IndexExtractor indices = new EnhancedDoubleHasher(mix(key), mix(~key)).indices(shape);
+        IndexExtractor indices = indices(key, shape);
         if (nowMs < nextLayerMs && newest.contains(indices)) {
             return false;
         }
         return add(indices, nowMs);
+    }
+
+    /** Returns a key's bits in a layer of this shape. */
+    static IndexExtractor indices(long key, Shape shape) {
+        return new EnhancedDoubleHasher(mix(key), mix(~key)).indices(shape);
     }
 
     /** The last step of MurmurHash3, which is enough for an integer. */

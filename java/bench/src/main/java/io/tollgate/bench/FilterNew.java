@@ -28,7 +28,7 @@ final class FilterNew {
             return wrong;
         };
         FastClock peersClock = new FastClock();
-        CommonsFilter commons = new CommonsFilter(peersClock::millis);
+        CommonsFilter commons = new CommonsFilter(PER_LAYER, peersClock::millis);
         Side peers = calls -> {
             int wrong = 0;
             for (int i = 0; i < calls; i++) {

@@ -11,11 +11,8 @@ import io.tollgate.TollgateConfig;
 import io.tollgate.TollgateStats;
 import io.tollgate.bench.Turns.Cursor;
 import io.tollgate.bench.Turns.Side;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.SplittableRandom;
-import org.apache.commons.codec.digest.MurmurHash3;
-import org.apache.commons.collections4.bloomfilter.EnhancedDoubleHasher;
 import org.apache.commons.collections4.bloomfilter.IndexExtractor;
 import org.apache.commons.collections4.bloomfilter.Shape;
 import org.apache.commons.collections4.bloomfilter.SimpleBloomFilter;
@@ -85,23 +82,17 @@ final class KnownId {
         }
 
         void add(int age, long id) {
-            newestFirst[age].merge(indices(id));
+            newestFirst[age].merge(CommonsFilter.indices(id, shape));
         }
 
         boolean contains(long id) {
-            IndexExtractor indices = indices(id);
+            IndexExtractor indices = CommonsFilter.indices(id, shape);
             for (SimpleBloomFilter layer : newestFirst) {
                 if (layer.contains(indices)) {
                     return true;
                 }
             }
             return false;
-        }
-
-        private IndexExtractor indices(long id) {
-            long[] hash = MurmurHash3.hash128x64(
-                    ByteBuffer.allocate(Long.BYTES).putLong(id).array());
-            return new EnhancedDoubleHasher(hash[0], hash[1]).indices(shape);
         }
     }
 }

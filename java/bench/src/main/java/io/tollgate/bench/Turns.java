@@ -13,19 +13,24 @@ public final class Turns {
     private static final long WARM_UP_NS = 800_000_000;
     private static final long TURN_NS = 3_000_000;
     private static final int TURNS_IN_A_ROW = 4;
-    private static final int ROWS_OF_TURNS = 30;
+    /** The time in which both sides take their turns. */
+    private static final long RACE_NS = 800_000_000;
 
     private Turns() {}
 
     /** One side of a row. */
     interface Side {
-        /** Makes so many calls, and returns how many had a wrong answer. */
+        /** Makes so many calls, and returns how many keys had a wrong answer. */
         int run(int calls);
     }
 
     public static void main(String[] arguments) {
         switch (arguments[0]) {
             case "engine" -> KnownId.measure();
+            case "kip-known" -> KipCache.knownIds();
+            case "kip-small" -> KipCache.newIdsOfSmallUsers();
+            case "kip-large" -> KipCache.newIdsOfLargeUsers();
+            case "kip-threads" -> KipCache.twoThreads();
             case "filter" -> FilterNew.measure();
             case "limiter" -> LimiterCheck.measure();
             case "batches" -> LimiterBatches.measure();
@@ -37,12 +42,13 @@ public final class Turns {
     /** Prints the nanoseconds for a key in each side's best turn. */
     static void race(String what, String peer, int keysPerCall, Side ours, Side peers) {
         Side[] sides = {ours, peers};
-        int[] calls = {warmUp(ours), warmUp(peers)};
+        int[] calls = {warmUp(ours, keysPerCall), warmUp(peers, keysPerCall)};
         double[] best = {Double.MAX_VALUE, Double.MAX_VALUE};
-        for (int row = 0; row < ROWS_OF_TURNS; row++) {
+        long end = System.nanoTime() + RACE_NS;
+        while (System.nanoTime() < end) {
             for (int side = 0; side < sides.length; side++) {
                 for (int turn = 0; turn < TURNS_IN_A_ROW; turn++) {
-                    best[side] = Math.min(best[side], turn(sides[side], calls[side]) / keysPerCall);
+                    best[side] = Math.min(best[side], turn(sides[side], calls[side], keysPerCall) / keysPerCall);
                 }
             }
         }
@@ -53,24 +59,25 @@ public final class Turns {
      * Returns how many calls fill a turn. The runs are short, so that the whole method is compiled,
      * and not only its loop.
      */
-    private static int warmUp(Side side) {
+    private static int warmUp(Side side, int keysPerCall) {
         System.gc();
         double best = Double.MAX_VALUE;
         long end = System.nanoTime() + WARM_UP_NS;
         while (System.nanoTime() < end) {
-            best = Math.min(best, turn(side, (int) Math.max(1, TURN_NS / 100.0 / best)));
+            best = Math.min(best, turn(side, (int) Math.max(1, TURN_NS / 100.0 / best), keysPerCall));
         }
-        return (int) (TURN_NS / best);
+        return (int) Math.max(1, TURN_NS / best);
     }
 
     /** Returns the nanoseconds for a call. */
-    private static double turn(Side side, int calls) {
+    private static double turn(Side side, int calls, int keysPerCall) {
         long began = System.nanoTime();
         int wrong = side.run(calls);
         long nanoseconds = System.nanoTime() - began;
         // False positives, and tokens that have come meanwhile.
-        if (wrong > 10 + calls / 100) {
-            throw new IllegalStateException(wrong + " of " + calls + " answers are wrong");
+        long keys = (long) calls * keysPerCall;
+        if (wrong > 10 + keys / 100) {
+            throw new IllegalStateException(wrong + " of " + keys + " answers are wrong");
         }
         return (double) nanoseconds / calls;
     }
