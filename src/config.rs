@@ -43,7 +43,7 @@ pub struct Config {
     window_ms: u64,
     /// The window that the host has set, of which a quota's burst is a share.
     quota_window_ms: u64,
-    /// Each principal always has a key limit. So none needs an exact set, or has a layer to evict.
+    /// Each principal always has a key limit. So none has a layer to evict.
     pub(crate) has_only_tables: bool,
     /// Each slot has counters for the calls that were answered Known.
     pub(crate) counts_known: bool,

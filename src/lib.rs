@@ -55,7 +55,6 @@ mod file;
 mod key;
 mod memory;
 mod settings;
-mod small_map;
 pub mod snapshot;
 mod stats;
 mod sync;

@@ -40,6 +40,9 @@
 //! The periods of a table follow each other without a gap. If those of a snapshot have gaps, or
 //! another length, a restore rounds their times. An unused key may then stay up to a period longer.
 //!
+//! The list `small` is written empty. Older releases list up to 64 keys there, which a restore
+//! moves to the table. Their times are rounded in the same way.
+//!
 //! # Limits after a restore
 //!
 //! While the host is down, each principal's tokens refill at the rate of the quota that it had.

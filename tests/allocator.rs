@@ -151,16 +151,16 @@ fn calls_that_are_wait_free_do_not_allocate() {
 
 fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
     const LIMIT: u64 = 16 << 20;
-    /// A principal counts the room of its exact set from the start, so that it never lacks it. The
-    /// first four keys do not need that room yet.
-    const ROOM_OF_A_SET: u64 = 60 * 16 + 16;
+    /// A principal counts the room of its table from the start, so that it never lacks it. The
+    /// first eight keys do not need that room yet.
+    const ROOM_OF_A_TABLE: u64 = 816;
     /// A slot counts from the start, too, and is allocated when it is first used.
     const BYTES_OF_A_SLOT: u64 = 160;
     let before = allocated();
     let config = Config::builder().seed(1).max_memory_bytes(LIMIT).max_principals(5_000);
     let config = config.limiter(limiter).default_quota(quota);
     let engine = Engine::new(config.build().unwrap());
-    let check_beside = |unused_sets: u64, what: &str, now: u64| {
+    let check_beside = |unused_tables: u64, what: &str, now: u64| {
         let (counted, real) = (engine.totals(now).memory_bytes, allocated() - before);
         println!("{kind}, {what}: {counted} bytes counted, {real} allocated");
         assert!(counted <= LIMIT, "{kind}, {what}: {counted} bytes counted, {LIMIT} allowed");
@@ -174,7 +174,7 @@ fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
             let bytes = engine.stats(&principal, now).bytes;
             may_be_mapped += if bytes >= 128 << 10 { bytes } else { 0 };
         });
-        let not_allocated = unused_sets * ROOM_OF_A_SET + unused_slots * BYTES_OF_A_SLOT + may_be_mapped;
+        let not_allocated = unused_tables * ROOM_OF_A_TABLE + unused_slots * BYTES_OF_A_SLOT + may_be_mapped;
         assert!(
             real + real / 10 + (1 << 19) >= counted - not_allocated,
             "{kind}, {what}: {counted} bytes counted, {real} allocated"
@@ -186,9 +186,9 @@ fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
     (0..5_000).for_each(|n| assert_eq!(engine.track(&principal(n), 0, 0), Decision::Admitted));
     check_beside(5_000, "principals", 0);
     for id in (0..5_000).map(principal) {
-        (1..5).for_each(|key| assert_eq!(engine.track(&id, key, 0), Decision::Admitted));
+        (1..9).for_each(|key| assert_eq!(engine.track(&id, key, 0), Decision::Admitted));
     }
-    check("small sets", 0);
+    check("small tables", 0);
     let keys: Vec<u64> = (0..256).collect();
     for id in (3..1_000).map(principal) {
         engine.track_many(&id, &keys, 0, &mut [Decision::Known; 256]);

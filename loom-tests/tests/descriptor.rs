@@ -29,7 +29,7 @@ impl Model {
     }
 }
 
-/// The exact set holds two keys. The third goes to a layer. A table has room for six.
+/// Without a key limit, the third key goes to a layer. With one, a table has room for six.
 fn model(key_limit: Option<u64>) -> Arc<Model> {
     let engine = Engine::new(config(1).default_quota(quota(8)).default_key_limit(key_limit).build().unwrap());
     let id = engine.place("alice", 0).unwrap();

@@ -38,7 +38,7 @@ impl Model {
     }
 }
 
-/// The exact set holds two IDs. So with three, new ones go to a layer. Under the windowed limiter,
+/// The table holds two IDs. So with three, new ones go to a layer. Under the windowed limiter,
 /// each takes a swap. descriptor.rs has the other way.
 fn model(tokens: u32, pids: std::ops::Range<u64>) -> Arc<Model> {
     let engine =

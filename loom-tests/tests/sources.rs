@@ -10,7 +10,7 @@ use tollgate_loom_tests::{config, explore, quota, race};
 struct Model(Engine, Principal);
 
 impl Model {
-    /// Each of `sources` has brought one key. The exact set holds two keys, and the third goes to a
+    /// Each of `sources` has brought one key. The table holds two keys, and the third goes to a
     /// layer.
     fn new(tokens: u32, sources: &[u64]) -> Arc<Self> {
         let engine = Engine::new(config(1).default_quota(quota(tokens)).build().unwrap());

@@ -2,7 +2,7 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms).
 
-use super::keys::EXACT_SET_CAPACITY;
+use super::keys::EXACT_KEYS;
 use super::principal::{Operation, PrincipalValue, State};
 use super::{Engine, Principal};
 use crate::decision::{Decision, ForgetError, Refusal, Touch};
@@ -197,7 +197,7 @@ impl Engine {
 
     /// Returns whether a name without a place would get a slot and memory now.
     fn has_room_for(&self, name: &str, now_ms: u64) -> bool {
-        let bytes = PrincipalValue::bytes_for(name, EXACT_SET_CAPACITY as u8, &self.config);
+        let bytes = PrincipalValue::bytes_for(name, EXACT_KEYS as u8, &self.config);
         let has_slot = self.principal_count() < self.config.max_principals() + self.limits.own_count();
         // A full memory makes room by evicting layers, unless that has just failed.
         has_slot

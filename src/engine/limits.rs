@@ -308,7 +308,7 @@ impl Engine {
         next.key_limit = self.limits.key_limit(own);
         next.has_own_quota = own.quota.is_some();
         next.has_own_key_limit = own.key_limit.is_some();
-        if let Some(table) = next.keys.table_mut() {
+        if let Some(table) = &mut next.keys.table {
             table.grow_to_prepaid(next.key_limit, &self.budget, window);
         }
         let config = self.config.limiter_config();

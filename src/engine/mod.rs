@@ -61,7 +61,7 @@ use keys::{SharedGrowth, table::Table};
 use limits::Limits;
 use maintenance::{Shortage, Sweeper};
 use name::Label;
-use principal::{Loaded, NO_KEY_LIMIT, PrincipalValue, State, View};
+use principal::{Loaded, PrincipalValue, State, View};
 use registry::{Registry, Rows, Slot};
 use totals::CumulativeCounts;
 
@@ -257,8 +257,8 @@ impl Engine {
             self.registry.create(name.text(), self.rows_for(coming), prepaid_keys, &self.config, reserve)?;
         principal.label = label;
         // A table's periods start with its first key, and an own limit may come long before that.
-        if key_limit != NO_KEY_LIMIT && !coming.any() {
-            principal.keys.set_table(Table::empty(prepaid_keys.into(), window), window);
+        if !coming.any() {
+            principal.keys.table = Some(Table::empty(prepaid_keys.into(), window));
         }
         self.set_limits(&mut principal, OwnLimits::default(), window);
         let own_id = principal.id;

@@ -171,7 +171,7 @@ impl Engine {
             return None;
         }
         // An older snapshot does not say its type. A limiter puts each key into a table.
-        let has_no_table = live.iter().all(|saved| saved.keys.table.starts_ms.is_empty());
+        let has_no_table = live.iter().all(|saved| !saved.keys.had_table);
         let is_of_engine =
             head.is_limiter.is_none() && has_no_table && live.iter().any(|saved| saved.keys.has_layers());
         if is_of_engine && self.config.has_only_tables {
@@ -239,7 +239,7 @@ impl Engine {
         };
         let all_fit = self.budget.has_free(principals.iter().filter_map(bytes_with_capacity).sum());
         for SavedPrincipal { principal, keys, .. } in principals {
-            if let Some(table) = principal.keys.table_mut() {
+            if let Some(table) = &mut principal.keys.table {
                 let resize =
                     if all_fit { keys.table.resize_to_saved(table, window) } else { table.same_size(window) };
                 table.replace_reservation(resize, &self.budget, window)?;
@@ -446,8 +446,8 @@ fn distribute_memory(mut free_bytes: u64, principals: &mut [SavedPrincipal<'_>])
 /// Returns an upper estimate of the bytes that a restore allocates: the new engine, and the
 /// temporary lists.
 fn max_bytes_to_restore(config: &Config, mut reader: Reader<'_>) -> u64 {
-    /// The estimated bytes of one principal during a restore, including the up to 64 keys that it
-    /// stores without a layer or table, its [`SavedPrincipal`], and the headers of its layers.
+    /// The estimated bytes of one principal during a restore, including its prepaid keys, its
+    /// [`SavedPrincipal`], and the headers of its layers.
     const BYTES_PER_PRINCIPAL: u64 = 4096;
     let length = reader.rest.len() as u64;
     let saved_principals = Head::read(&mut reader).and_then(|_| reader.numbers()).map_or(0, |[count]| count);

@@ -17,7 +17,7 @@ fn quota(per_hour: f64) -> Option<Quota> {
     Some(Quota::per_hour(per_hour, 1.0).unwrap())
 }
 
-/// Returns an engine in which alice's layers are nearly full, bob's exact set is full, and carol
+/// Returns an engine in which alice's layers are nearly full, bob's table is full, and carol
 /// has no keys. Under a key limit, their keys are in tables instead.
 fn engine(key_limit: Option<u64>) -> Engine {
     let config = Config::builder().seed(7).default_quota(quota(400.0)).max_principals(8);
@@ -330,8 +330,8 @@ fn a_recent_key_takes_no_swap_while_a_layer_goes_back_to_the_system() {
     let memory = engine.budget.reserve(Layer::bytes_for(shape)).unwrap();
     let layer = Layer::reserved(0, shape, memory);
     assert_eq!(engine.track(&bob, 0, 0), Decision::Admitted);
-    engine.change(bob.id(), |next, window| {
-        next.keys.add_layer(&layer, window);
+    engine.change(bob.id(), |next, _| {
+        next.keys.ring.add(layer.clone());
         Some(())
     });
     drop(layer);
@@ -393,6 +393,17 @@ fn no_new_key_renewal_or_end_takes_a_swap() {
     }
 }
 
+/// Only the ninth key takes one, because the table outgrows its first bucket.
+#[test]
+fn the_first_64_keys_and_their_renewals_take_one_swap() {
+    let engine = Engine::new(Config::builder().seed(7).default_quota(quota(1_000.0)).build().unwrap());
+    let alice = &engine.intern("alice", 0);
+    let track_all =
+        |now_ms, expected| (0..64).for_each(|key| assert_eq!(engine.track(alice, key, now_ms), expected));
+    assert_eq!(swaps_of(|| track_all(0, Decision::Admitted)), 1);
+    assert_eq!(swaps_of(|| track_all(engine.config().layer_period_ms(), Decision::Known)), 0);
+}
+
 /// A table copies a page, with a swap, only when ended keys have used up the page's spare words.
 #[test]
 fn logins_at_the_limit_seldom_copy_a_page() {
@@ -408,10 +419,10 @@ fn logins_at_the_limit_seldom_copy_a_page() {
 }
 
 #[test]
-fn a_new_tenant_takes_one_swap_and_a_restore_none() {
+fn neither_a_tenant_in_an_unused_slot_nor_a_restore_takes_a_swap() {
     let settings = KeyLimiter::builder().max_tenants(200).key_limit(1_000).clock(|| Duration::ZERO);
     let limiter = settings.clone().build().unwrap();
-    assert_eq!(swaps_of(|| (0..500).for_each(|key| limiter.check(key / 5, key).unwrap())), 100);
+    assert_eq!(swaps_of(|| (0..500).for_each(|key| limiter.check(key / 5, key).unwrap())), 0);
     (0..5_000).for_each(|key| limiter.check(key / 500, key).unwrap());
     let snapshot = limiter.snapshot().unwrap();
     assert_eq!(swaps_of(|| assert_eq!(settings.restore(&snapshot).unwrap().tenants(), 100)), 0);

@@ -6,7 +6,7 @@ use super::status::{attempt, tollgate_status};
 use crate::FilterSize;
 use std::os::raw::c_char;
 
-/// The calculated size of one principal's filter, once it has outgrown the exact set of 64 IDs.
+/// The calculated size of one principal's filter, which takes the IDs beyond its first 64.
 #[repr(C)]
 #[derive(Clone, Copy, Debug)]
 pub struct tollgate_filter_size {

@@ -56,7 +56,7 @@ static tollgate_config *settings(tollgate_limiter limiter) {
     return config;
 }
 
-/* Takes a principal through the exact set, several layers and refusals, with more sources than the
+/* Takes a principal through its table, several layers and refusals, with more sources than the
  * engine counts. Half of each period's keys are those of the period before. Returns the last
  * time. */
 static uint64_t grow(const tollgate_engine *engine, const tollgate_principal *alice) {
@@ -198,7 +198,7 @@ static void an_engine(tollgate_limiter limiter) {
     SUCCEEDS(tollgate_engine_new(config, &engine, text, sizeof text));
     SUCCEEDS(tollgate_intern(engine, NAME("alice"), 0, &alice));
     const uint64_t now = grow(engine, alice);
-    /* Bob stays within the exact set until after the restarts. */
+    /* Bob stays within his table until after the restarts. */
     SUCCEEDS(tollgate_intern(engine, NAME("bob"), now, &bob));
     SUCCEEDS(tollgate_track_many(engine, bob, keys, 60, now, decisions));
     reads(engine, alice, now);

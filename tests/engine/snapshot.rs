@@ -31,7 +31,7 @@ fn admit(engine: &Engine, id: &Principal, pids: std::ops::Range<u64>, now: u64) 
     pids.for_each(|pid| assert!(matches!(engine.track(id, pid, now), Decision::Admitted | Decision::Known)));
 }
 
-/// An engine with a small principal, one that has outgrown its exact set, one with layers of
+/// An engine with a small principal, one that has outgrown its table, one with layers of
 /// several periods, and a late one.
 fn lived_in() -> Engine {
     let engine = engine(limited(10_000.0));
@@ -393,7 +393,7 @@ fn what_does_not_fit_is_left_out_and_counted() {
     assert!(after.totals(0).memory_bytes <= 1 << 20);
 }
 
-/// The principals have their keys in an exact set or a small table, and in several periods.
+/// The principals have their keys in a small table, and in several periods.
 #[test]
 fn a_restore_counts_the_active_keys_that_it_leaves_out() {
     for key_limit in [None, Some(1_000_000)] {

@@ -59,7 +59,7 @@ impl Scenario {
         let seed = thread_rng().r#gen();
         let must_collide = below(4) > 0;
         let mut keys = (0..).filter(|&key| !must_collide || collides(key, seed));
-        // Just below where the exact set, a layer, a bucket or a page is full.
+        // Just below where a small table, a layer, a bucket or a page is full.
         let old = one_of(&[2, 4, 6, 8, 8, 8, 15]) - one_of(&[0, 1, 1, 2]);
         let old_keys: Vec<_> = keys.by_ref().take(old).collect();
         let mut hot_keys: Vec<_> = keys.take(one_of(&[1, 2, 2, 3])).collect();

@@ -6,9 +6,8 @@
 //! The fast path answers the recent keys at the start of a group. The remaining keys are recorded
 //! with one swap, whose new value lists them as pending.
 //!
-//! A principal with a key limit stores its keys in a table. Recording a key there needs no swap, so
-//! such keys are decided one by one. So are keys with a source under a token bucket, because each
-//! changes the source's share.
+//! Recording a key in a table needs no swap, so such keys are decided one by one. So are keys with
+//! a source under a token bucket, because each changes the source's share.
 //!
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`admit`](crate::engine::admit).
@@ -68,7 +67,7 @@ impl Engine {
         self.decide_many(principal, Some(source), keys, now_ms, decisions);
     }
 
-    fn decide_many(
+    pub(crate) fn decide_many(
         &self,
         principal: &Principal,
         source: Option<u64>,
@@ -199,7 +198,7 @@ impl Engine {
         has_recorded: &mut bool,
     ) -> usize {
         // Sharing a swap saves nothing for a single key, or for keys that go to a table.
-        if keys.len() == 1 || view.table().is_some() {
+        if keys.len() == 1 || view.records_in_table() {
             return 0;
         }
         // A source's count rises only after the swap, but may decide about its next key.
@@ -217,11 +216,14 @@ impl Engine {
             let state = next.as_ref().map_or(**view, |next| State::of_unpublished(next, view.window));
             // Stop before a key that needs an allocation, such as a new Bloom filter layer.
             let Ok(plan) = state.plan(key, call.operation, &Attempt::default()) else { break };
+            if matches!(&plan, Plan::Record(record) if record.goes_to_table()) {
+                break;
+            }
             *has_recorded |= plan.records_key();
             match &plan {
                 Plan::SetBits(found) => set_bits(view, key, *found),
                 Plan::Record(record) => {
-                    next.get_or_insert_with(|| view.copy()).apply(record, Write::Pending, view.window);
+                    next.get_or_insert_with(|| view.copy()).apply(record, Write::Pending);
                 }
                 _ => {}
             }
@@ -229,7 +231,7 @@ impl Engine {
             decided += 1;
         }
         // If another call has won the race, the decisions above do not count.
-        if next.is_some_and(|next| !view.replace(next)) {
+        if !next.map_or_else(|| view.is_consistent(), |next| view.replace(next)) {
             return 0;
         }
         counts.publish(call, view);

@@ -11,7 +11,7 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms) and [`keys`](crate::engine::keys#terms).
 
-use super::{EXACT_SET_CAPACITY, Keys};
+use super::{EXACT_KEYS, Keys};
 use crate::config::MAX_MEMORY_BYTES;
 use crate::ring::Window;
 use crate::ring::growth::{Demand, FullPeriod, LARGEST_LAYER_DIVISOR, first_shape, flood_bytes, with_margin};
@@ -110,16 +110,11 @@ impl SharedGrowth {
         let is_plentiful = || shape_for(demand.busiest).bytes() <= self.guess_limit.saturating_sub(used) / 2;
         let planned = if was_burst && !is_plentiful() { lasting } else { demand.busiest };
 
-        // The keys of an exact set that has overflowed move to this layer, and more will come.
-        let uses_set = keys
-            .set()
-            .is_none_or(|set| set.entries().any(|(_, recorded_ms)| window.is_retained(recorded_ms)));
-        let needed = planned.max(if uses_set { 2 * EXACT_SET_CAPACITY as u64 } else { 0 });
-        let is_guess = needed > 1 && keys.ring.live(window).is_empty();
-        if is_guess {
-            return sizing.with_share_unused(shape_for(needed));
+        if keys.ring.live(window).is_empty() {
+            // The table is full, and no period shows how many more keys will come.
+            return sizing.with_share_unused(shape_for(2 * EXACT_KEYS));
         }
-        shape_for(needed)
+        shape_for(planned)
     }
 
     /// Returns the keys that a quota of `per_hour` allows in one period, up to a maximum.

@@ -7,13 +7,13 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms) and [`keys`](crate::engine::keys#terms).
 
-use super::{EXACT_SET_CAPACITY, Keys, Table};
+use super::{EXACT_KEYS, Keys, Table};
 use crate::ring::{Cohort, Window};
 use crate::stats::Stats;
 
 impl Keys {
-    /// Calls `visit` with each live cohort that is not empty. A cohort is a layer, the table's keys
-    /// with the same recording time, or one key of the exact set.
+    /// Calls `visit` with each live cohort that is not empty. A cohort is a layer, or the table's
+    /// keys of one period.
     #[inline(always)]
     fn for_each_cohort(&self, window: Window, mut visit: impl FnMut(Cohort)) {
         let mut visit = |recorded_ms, count| {
@@ -21,9 +21,6 @@ impl Keys {
                 visit(Cohort { recorded_ms, count });
             }
         };
-        if let Some(set) = self.set() {
-            set.entries().for_each(|(_, recorded_ms)| visit(recorded_ms, 1));
-        }
         if let Some(table) = self.table() {
             table.cohorts(window).for_each(|period| visit(period.recorded_ms, period.count));
         }
@@ -81,7 +78,7 @@ impl Keys {
     pub(crate) fn stats(&self, window: Window) -> Stats {
         let live_pids = self.live_count(window);
         let layers = self.ring.live(window);
-        let exact_capacity = self.table().map_or(EXACT_SET_CAPACITY as u64, Table::capacity);
+        let exact_capacity = self.table().map_or(EXACT_KEYS, Table::capacity);
         let fill = match layers.first() {
             Some(newest) => self.ring.recorded_in(0) as f64 / newest.info.shape.capacity as f64,
             None => live_pids as f64 / exact_capacity.max(live_pids) as f64,

@@ -5,13 +5,12 @@
 
 use super::pending::Pending;
 use super::table::Word;
-use super::{EXACT_SET_CAPACITY, Exact, Keys, Lookup};
+use super::{EXACT_KEYS, Keys};
 use crate::ring::{Place, Window};
 
 /// The store in which a key is to be recorded, and the key's position there.
 #[derive(Clone, Copy)]
 pub(crate) enum Destination {
-    Set,
     NewestLayer(Place),
     Table(Word),
     /// The key cannot be recorded: it needs a new layer or a larger table, and there is no memory.
@@ -33,39 +32,12 @@ pub(crate) enum Overfill {
 }
 
 impl Keys {
-    /// Returns the position and the bits that would record a key in the table, without writing
-    /// them. Returns `None` if there is no table, or if the table must first make space for the
-    /// write.
+    /// Whether the table takes a new key although the principal has no key limit. It does so until
+    /// it has 64 live keys, and again once all layers have expired.
     #[inline(always)]
-    pub(crate) fn word_to_record(&self, lookup: &Lookup, window: Window) -> Option<Word> {
-        self.table()?.word_to_record(lookup.key.hash, lookup.in_table, window)
-    }
-
-    /// Whether the principal has a table with fewer than 64 live keys, and no live layer. Such a
-    /// table takes new keys even after the key limit is removed.
-    #[inline(always)]
-    pub(crate) fn has_small_table(&self, window: Window) -> bool {
-        self.table().is_some_and(|table| table.live_count(window) < EXACT_SET_CAPACITY as u64)
-            && self.ring.live(window).is_empty()
-    }
-
-    /// Whether the principal has no table, and its exact set can record `key`.
-    pub(crate) fn fits_in_set(&self, key: u64, window: Window) -> bool {
-        // A live layer takes new keys instead of the set. The caller checks that there is none.
-        matches!(&self.exact, Exact::Set(set) if set.can_record(key, window))
-    }
-
-    pub(crate) fn record_in_set(&mut self, key: u64, window: Window) {
-        if let Some(set) = self.set_mut() {
-            set.record(key, window);
-        }
-    }
-
-    #[inline(always)]
-    pub(crate) fn remove_from_set(&mut self, key: u64) {
-        if let Some(set) = self.set_mut() {
-            set.remove(key);
-        }
+    pub(crate) fn is_small(&self, window: Window) -> bool {
+        self.ring.first().is_none_or(|newest| !window.is_live(newest.start_ms))
+            && self.table().is_none_or(|table| table.live_count(window) < EXACT_KEYS)
     }
 
     /// Adds a pending key, and counts it in the newest layer. `place` says which of the layer's

@@ -1,6 +1,6 @@
 //! Writes the keys of one principal into a snapshot, and restores them.
 //!
-//! A restore always keeps the exact set. It also keeps a table that fits into the prepaid memory.
+//! A restore always keeps a table that fits into the prepaid memory.
 //!
 //! The other keys need more memory. A restore divides them into a list of parts, and drops the end
 //! of the list if memory is short. The list has:
@@ -11,19 +11,19 @@
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`table`](crate::engine::keys::table#terms).
 
-use super::exact_set::ExactSet;
 use super::table::{SLICES_PER_PERIOD, SavedTable, Table};
-use super::{Exact, Keys};
+use super::{EXACT_KEYS, Keys};
 use crate::memory::Budget;
 use crate::ring::{KeyHash, Layer, Ring, SavedLayer, Window};
 use crate::snapshot::{Head, Reader, Writer};
 
 /// A principal's keys as read from a snapshot, before any memory is reserved for them.
 pub(crate) struct SavedKeys<'a> {
-    set: ExactSet,
     /// The saved layers, the newest first.
     layers: Vec<SavedLayer<'a>>,
     pub(crate) table: SavedTable<'a>,
+    /// Whether the snapshot had keys in a table. `table` may have listed ones besides.
+    pub(crate) had_table: bool,
     /// The bytes that each part needs.
     part_bytes: Vec<u64>,
     /// The number of slices at the start of the list of parts. Only live periods have slices.
@@ -38,7 +38,8 @@ impl Keys {
         // first.
         let counts: Vec<_> = self.ring.counts().collect();
         writer.byte(self.ring.live(window).is_empty().into());
-        writer.list(self.set().into_iter().flat_map(ExactSet::entries).map(<[_; 2]>::from), Writer::numbers);
+        // The length of the list `small`, which only older releases fill.
+        writer.numbers([0]);
         writer.list(counts.into_iter(), |writer, (layer, counts)| {
             layer.write(writer, counts.moved, || counts.recorded);
         });
@@ -49,8 +50,8 @@ impl Keys {
 impl<'a> SavedKeys<'a> {
     /// Reads a principal's keys, or returns `None` if the bytes are invalid. A snapshot before
     /// version 7 does not say for how many keys the principal reserves memory at creation.
-    /// `prepaid_keys_for` then gets the number of saved keys, or `u64::MAX` to ask for the maximum,
-    /// and returns the number to reserve for.
+    /// `prepaid_keys_for` then gets the number of saved keys, and returns the number to reserve
+    /// for.
     pub(crate) fn read(
         reader: &mut Reader<'a>,
         head: Head,
@@ -62,24 +63,18 @@ impl<'a> SavedKeys<'a> {
         let mut layers = reader.list(SavedLayer::read)?;
         layers.reverse();
         let mut table = if reader.version < 5 { SavedTable::default() } else { SavedTable::read(reader)? };
-        let of_set = entries.iter_mut().map(|[_, recorded_ms]| recorded_ms);
+        let of_list = entries.iter_mut().map(|[_, recorded_ms]| recorded_ms);
         let of_layers = layers.iter_mut().map(|layer| &mut layer.start_ms);
-        for time_ms in of_set.chain(of_layers).chain(&mut table.starts_ms) {
+        for time_ms in of_list.chain(of_layers).chain(&mut table.starts_ms) {
             *time_ms = head.converted(*time_ms, window.period_ms);
         }
-        let mut set = ExactSet::new();
-        for [key, recorded_ms] in entries {
-            // A forged snapshot may hold more entries than a set, and loses them.
-            if window.is_retained(recorded_ms) && set.can_record(key, window.at(recorded_ms)) {
-                set.record(key, window.at(recorded_ms));
-            }
-        }
-        // Before version 7, a snapshot does not say for how many keys the principal had reserved
-        // memory. So derive that from the number of saved keys.
+        let had_table = !table.starts_ms.is_empty();
+        // A forged snapshot may list more keys than any release did, and loses them.
+        let live = entries.into_iter().filter(|&[_, recorded_ms]| window.is_live(recorded_ms));
+        let listed = live.map(|[key, recorded_ms]| (KeyHash::new(key, head.seed), recorded_ms));
+        table.add_listed(&listed.take(EXACT_KEYS as usize).collect::<Vec<_>>())?;
         if reader.version < 7 {
-            // An exact set always takes the memory of 64 keys, so ask for the maximum.
-            let keys = if set.has_live_key(window) { u64::MAX } else { table.single_page_keys() };
-            table.prepaid_keys = prepaid_keys_for(keys);
+            table.prepaid_keys = prepaid_keys_for(table.single_page_keys());
         }
         let mut part_bytes = if table.is_prepaid() { Vec::new() } else { table.slice_bytes(window) };
         let live_slices = part_bytes.len();
@@ -88,7 +83,7 @@ impl<'a> SavedKeys<'a> {
         part_bytes.extend(retained.map(|layer| Layer::bytes_for(layer.shape)));
         let live_parts =
             live_slices + layers.iter().take_while(|layer| window.is_live(layer.start_ms)).count();
-        Some(Self { set, layers, table, part_bytes, live_slices, live_parts })
+        Some(Self { layers, table, had_table, part_bytes, live_slices, live_parts })
     }
 
     /// Returns the number of saved layers, plus the number of periods in the saved table unless it
@@ -117,9 +112,8 @@ impl<'a> SavedKeys<'a> {
 
     /// Returns the number of all live keys, including those that belong to no part.
     pub(crate) fn live_keys(&self, window: Window) -> u64 {
-        let of_set = self.set.entries().filter(|&(_, recorded_ms)| window.is_live(recorded_ms)).count();
         let prepaid_slices = if self.table.is_prepaid() { self.table.live_slices(window) } else { 0 };
-        self.keys_beyond(0).saturating_add(of_set as u64 + self.table.keys_in(prepaid_slices))
+        self.keys_beyond(0).saturating_add(self.table.keys_in(prepaid_slices))
     }
 
     pub(crate) fn has_layers(&self) -> bool {
@@ -148,21 +142,6 @@ impl<'a> SavedKeys<'a> {
             self.layers[..parts - slices].iter().map(|saved| saved.restore(empty)).collect::<Option<_>>()?;
         let slices = if self.table.is_prepaid() { self.table.live_slices(window) } else { slices };
         let table = self.table.restore(slices, head.taken_ms.min(window.now_ms), window);
-        let mut set = self.set.clone();
-        for (key, recorded_ms) in self.set.entries() {
-            let hash = KeyHash::new(key, head.seed);
-            // Older releases left a key in the set when they recorded it again in a layer.
-            let mut newer = layers.iter().take_while(|layer| layer.start_ms > recorded_ms);
-            // And a key may have moved to the table while the snapshot was written.
-            let is_in_table = table.as_ref().is_some_and(|table| table.find(hash, window).is_some());
-            if is_in_table || newer.any(|layer| layer.contains(hash)) {
-                set.remove(key);
-            }
-        }
-        let mut keys = Keys { ring: Ring::of(&layers), exact: Exact::Set(set), pending: None };
-        if let Some(table) = table {
-            keys.set_table(table, window);
-        }
-        Some(keys)
+        Some(Keys { ring: Ring::of(&layers), table, pending: None })
     }
 }

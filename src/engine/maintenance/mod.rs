@@ -121,7 +121,8 @@ impl Engine {
             if !next.keys.ring.is_next(layer, window) {
                 return None;
             }
-            next.keys.add_layer(layer, window);
+            next.drop_expired_parts(window);
+            next.keys.ring.add(layer.clone());
             Some(())
         });
         if added.is_some() {
@@ -245,7 +246,7 @@ impl Engine {
                 eviction = Eviction::SkippedKeyLimited;
             }
             // Drop expired tables here too, because the host might never call `sweep`.
-            if self.read_table(id, |table, window| Some(table.has_expired(window))) == Some(true) {
+            if self.view(id, |view| view.has_expired_table()) == Some(true) {
                 self.drop_expired_parts(id);
             }
             by_size.extend(victim_of(id));

@@ -61,16 +61,15 @@ impl Engine {
         true
     }
 
-    /// Gives a principal an empty table, if its table has expired or if it has a key limit but no
-    /// table yet.
+    /// Gives a principal an empty table, if it has none or if its table has expired.
     fn begin_table(&self, id: PrincipalId) {
         self.change(id, |next, window| {
-            if !next.keys.table().map_or(next.has_key_limit(), |table| table.has_expired(window)) {
+            if next.keys.table().is_some_and(|table| !table.has_expired(window)) {
                 return None;
             }
             let mut table = Table::empty(next.prepaid_keys.into(), window);
             table.grow_to_prepaid(next.key_limit, &self.budget, window);
-            next.keys.set_table(table, window);
+            next.keys.table = Some(table);
             Some(())
         });
     }
@@ -117,7 +116,7 @@ impl Engine {
             // Give up if there is nothing left to do, or if the resize itself is out of date.
             let update = self.read_table(id, |table, _| table.prepare(resize, page, &copy))?;
             let published = self.change(id, |next, _| {
-                let table = next.keys.table_mut()?;
+                let table = next.keys.table.as_mut()?;
                 table.apply(&update).then(|| table.memory(resize, &self.budget))
             });
             if let Some(memory) = published {

@@ -83,11 +83,7 @@ impl Engine {
     /// Drops a principal's expired parts. Returns the number of dropped layers, or `None` if the
     /// principal no longer exists.
     pub(crate) fn drop_expired_parts(&self, id: PrincipalId) -> Option<u32> {
-        self.change(id, |next, window| {
-            let layers = next.keys.ring.expired(window) as u32;
-            next.keys.drop_expired(window);
-            Some(layers)
-        })
+        self.change(id, |next, window| Some(next.drop_expired_parts(window) as u32))
     }
 
     /// Drops a principal if it is idle, has no limits of its own, and its quota has refilled.

@@ -29,7 +29,7 @@ pub(crate) use plan::{Attempt, EndPlan, Missing, Operation, Plan};
 pub(crate) use state::State;
 pub(crate) use view::{Loaded, Published, View};
 
-use super::keys::{EXACT_SET_CAPACITY, Keys, table};
+use super::keys::{EXACT_KEYS, Keys, table};
 use super::name::Label;
 use crate::config::{Config, MAX_PRINCIPALS};
 use crate::quota::sources::{Decay, Sources};
@@ -154,11 +154,11 @@ pub(crate) struct PrincipalValue {
 impl PrincipalValue {
     /// Returns the number of prepaid keys for a new principal with this key limit, from 1 to 64.
     pub(crate) fn prepaid_keys_for(key_limit: u64, config: &Config) -> u8 {
-        // The result is 64, the size of an exact set, unless the engine belongs to a `KeyLimiter`.
-        // Such an engine has only tables, which can be smaller. A table must also suffice for the
-        // default limit, which applies if the principal's own limit is cleared.
+        // The result is 64 unless the engine belongs to a `KeyLimiter`, whose principals always
+        // have a key limit. A table must also suffice for the default limit, which applies if the
+        // principal's own limit is cleared.
         let configured = config.default_key_limit().filter(|_| config.has_only_tables);
-        key_limit.max(configured.unwrap_or(NO_KEY_LIMIT)).clamp(1, EXACT_SET_CAPACITY as u64) as u8
+        key_limit.max(configured.unwrap_or(NO_KEY_LIMIT)).clamp(1, EXACT_KEYS) as u8
     }
 
     /// Returns the bytes to reserve for a new principal, including its name and its prepaid keys.
@@ -167,7 +167,7 @@ impl PrincipalValue {
         let keys = if config.has_only_tables {
             table::prepaid_table_bytes(prepaid_keys.into(), config.window())
         } else {
-            // Enough for an exact set, or for a table if `Config::layers` is at most 8.
+            // With more than 8 layers, the table's counts take up to 400 bytes beyond this.
             PREPAID_KEYS_BYTES
         };
         PRINCIPAL_BYTES + name.len() as u64 + samples + keys
@@ -214,6 +214,34 @@ impl PrincipalValue {
     #[inline]
     pub(crate) fn has_key_limit(&self) -> bool {
         self.key_limit != NO_KEY_LIMIT
+    }
+
+    /// Whether the table takes the principal's next new key. Otherwise a layer does.
+    #[inline(always)]
+    fn records_in_table(&self, window: Window) -> bool {
+        self.has_key_limit() || self.keys.is_small(window)
+    }
+
+    /// Whether the principal has a table that can be dropped, because its keys have expired.
+    pub(crate) fn has_expired_table(&self, window: Window) -> bool {
+        self.keys.table().is_some_and(|table| {
+            // As a layer does, a small principal's table stays for one more period, so that the
+            // statistic `ghost_hits` can count the keys that come back. Its memory is prepaid.
+            let stays_ms = if self.has_key_limit() || table.has_grown() { 0 } else { window.period_ms };
+            table.has_expired(window.at(window.now_ms.saturating_sub(stays_ms)))
+        })
+    }
+
+    /// Drops an expired table, and the layers that expired at least a period ago. Returns the
+    /// number of those layers.
+    pub(crate) fn drop_expired_parts(&mut self, window: Window) -> usize {
+        if self.has_expired_table(window) {
+            self.keys.table = None;
+        }
+        let ring = &mut self.keys.ring;
+        let expired = ring.expired(window);
+        ring.keep_newest(ring.len() - expired, window);
+        expired
     }
 
     /// Returns how many new keys a source has brought recently. Returns 0 if the principal has no

@@ -12,7 +12,7 @@ use super::state::State;
 use crate::decision::Refusal;
 use crate::engine::keys::{Destination, Found, Lookup, Overfill};
 use crate::quota::state::{Payment, Refused};
-use crate::ring::{HashedKey, Window};
+use crate::ring::HashedKey;
 
 /// The kind of a call. The kinds differ only in what they do with an unknown key: they all renew a
 /// known one.
@@ -81,7 +81,6 @@ impl Plan {
 /// is charged.
 #[derive(Clone, Copy)]
 pub(crate) struct Record {
-    key: u64,
     found: Found,
     destination: Destination,
     /// What the key takes from the quota. `None` if the key is not charged, because it is only
@@ -92,16 +91,20 @@ pub(crate) struct Record {
 
 impl Record {
     /// Returns the write that stores the key in a layer or the table. Returns `None` if the key
-    /// goes elsewhere, or if a descriptor cannot address its place.
+    /// is not stored, or if a descriptor cannot address its place.
     #[inline(always)]
     pub(super) fn write(&self) -> Option<Write> {
         match self.destination {
             // A descriptor can address only the first 64 GiB of a layer.
             Destination::NewestLayer(place) => Write::to_layer(place),
             Destination::Table(word) => Some(Write::Table(word)),
-            // `Nowhere` means that the key is not stored, for lack of memory.
-            Destination::Set | Destination::Nowhere => None,
+            Destination::Nowhere => None,
         }
+    }
+
+    #[inline(always)]
+    pub(crate) fn goes_to_table(&self) -> bool {
+        matches!(self.destination, Destination::Table(_))
     }
 
     /// Returns whether this change is small enough for a descriptor: it only writes the key, and
@@ -125,20 +128,16 @@ impl PrincipalValue {
     /// layer or the table. Other threads can see that memory, so the write must wait until the copy
     /// is published.
     #[inline(always)]
-    pub(crate) fn apply(&mut self, record: &Record, write: Write, window: Window) {
+    pub(crate) fn apply(&mut self, record: &Record, write: Write) {
         if let Some(payment) = record.payment {
             self.quota_state.pay(payment);
             self.admitted = self.admitted.wrapping_add(1);
         }
-        match record.found {
-            Found::OlderInLayer(index) => self.keys.ring.count_moved(index, 1),
-            Found::OlderInSet => self.keys.remove_from_set(record.key),
-            _ => {}
+        if let Found::OlderInLayer(index) = record.found {
+            self.keys.ring.count_moved(index, 1);
         }
-        match (record.destination, write) {
-            (Destination::Set, _) => self.keys.record_in_set(record.key, window),
-            (Destination::NewestLayer(place), Write::Pending) => self.keys.add_pending(place),
-            _ => {}
+        if let (Destination::NewestLayer(place), Write::Pending) = (record.destination, write) {
+            self.keys.add_pending(place);
         }
     }
 }
@@ -147,8 +146,6 @@ impl PrincipalValue {
 pub(crate) enum EndPlan {
     /// The key cannot be removed: it is not live, is in a layer, or has no key limit.
     Impossible,
-    /// Remove the key from the exact set, with a swap.
-    InSet,
     /// Mark the key as removed in the table, with this write.
     InTable(Write),
 }
@@ -189,25 +186,19 @@ impl State<'_> {
             return Ok(Plan::Refuse(Refusal::Memory, Refused { wait_ms, interval_ms: wait_ms }));
         }
         let is_recently_expired = principal.keys.is_recently_expired(&lookup, self.window);
-        Ok(Plan::Record(Record {
-            key: key.key,
-            found: Found::Absent,
-            destination,
-            payment,
-            is_recently_expired,
-        }))
+        Ok(Plan::Record(Record { found: Found::Absent, destination, payment, is_recently_expired }))
     }
 
     /// Returns the plan for a key that is recorded without a charge, because it is renewed or
     /// passed to `remember`.
     #[inline(always)]
     fn plan_without_charge(&self, lookup: &Lookup, attempt: &Attempt) -> Result<Plan, Missing> {
-        let Lookup { key: HashedKey { key, .. }, found, .. } = *lookup;
+        let found = lookup.found;
         Ok(match self.destination(lookup, attempt)? {
-            Destination::NewestLayer(_) if found != Found::OlderInSet => Plan::SetBits(found),
+            Destination::NewestLayer(_) => Plan::SetBits(found),
             Destination::Nowhere if found != Found::Absent => Plan::Known,
             destination => {
-                Plan::Record(Record { key, found, destination, payment: None, is_recently_expired: false })
+                Plan::Record(Record { found, destination, payment: None, is_recently_expired: false })
             }
         })
     }
@@ -217,37 +208,39 @@ impl State<'_> {
     fn destination(&self, lookup: &Lookup, attempt: &Attempt) -> Result<Destination, Missing> {
         let keys = &self.principal.keys;
         let is_in_table = lookup.found == Found::OlderInTable;
-        if !is_in_table && !self.principal.has_key_limit() && !keys.has_small_table(self.window) {
-            return self.set_or_layer(lookup.key, attempt.overfill).ok_or(Missing::Layer);
+        if !is_in_table && !self.records_in_table() {
+            return self.place_in_layer(lookup.key, attempt.overfill).ok_or(Missing::Layer);
         }
+        let spares_expired = !self.principal.has_key_limit();
+        let word = match keys.table() {
+            Some(table) => {
+                table.word_to_record(lookup.key.hash, lookup.in_table, spares_expired, self.window)
+            }
+            None => None,
+        };
         // `attempt.overfill` cannot stand in for `has_no_page`, because it is also set after a
         // layer was added. If the principal gets a key limit just then, the call must still ask for
         // a page.
-        match keys.word_to_record(lookup, self.window) {
+        match word {
             Some(word) => Ok(Destination::Table(word)),
             // The page of a live key can be copied without more memory, so an earlier failure to
             // get memory does not matter for it.
             None if is_in_table || !attempt.has_no_page => Err(Missing::Page),
-            None if lookup.found == Found::OlderInSet => Ok(Destination::Set),
             None => Ok(Destination::Nowhere),
         }
     }
 
-    /// Chooses between the exact set and the newest layer for a key. Returns `None` if the key
-    /// needs a new layer.
+    /// Returns a key's place in the newest layer, or `None` if the key needs a new layer.
     #[inline(always)]
-    fn set_or_layer(&self, key: HashedKey, overfill: Overfill) -> Option<Destination> {
+    fn place_in_layer(&self, key: HashedKey, overfill: Overfill) -> Option<Destination> {
         let keys = &self.principal.keys;
         let Some(newest) = keys.ring.first().filter(|newest| self.window.is_live(newest.start_ms)) else {
-            if keys.fits_in_set(key.key, self.window) {
-                return Some(Destination::Set);
-            }
             // If the call has already tried to add a layer, it gives up on storing the key.
             return (overfill == Overfill::Any).then_some(Destination::Nowhere);
         };
         let is_recent = self.window.is_recent(newest.start_ms);
         let capacity = newest.info.shape.capacity;
-        let recorded = keys.ring.recorded_in(0).saturating_add(self.finished.keys_in_layer.into());
+        let recorded = keys.ring.recorded_in(0).saturating_add(self.finished.keys_in_layer);
         let takes_it = match overfill {
             Overfill::None => is_recent && recorded < capacity,
             Overfill::Double => is_recent && recorded / 2 < capacity,
@@ -266,12 +259,12 @@ impl State<'_> {
             return Ok(EndPlan::Impossible);
         }
         let keys = &self.principal.keys;
-        let lookup = keys.find(key, self.window);
-        if lookup.found == Found::Absent || keys.find_in_layers(key.hash, self.window) != Found::Absent {
+        let in_table =
+            keys.find(key, self.window).in_table.filter(|held| self.window.is_live(held.recorded_ms));
+        let Some((table, held)) = self.table().zip(in_table) else { return Ok(EndPlan::Impossible) };
+        if keys.find_in_layers(key.hash, self.window) != Found::Absent {
             return Ok(EndPlan::Impossible);
         }
-        let in_table = lookup.in_table.filter(|held| self.window.is_live(held.recorded_ms));
-        let Some((table, held)) = self.table().zip(in_table) else { return Ok(EndPlan::InSet) };
         Ok(EndPlan::InTable(Write::Table(table.word_to_end(held).ok_or(Missing::Page)?)))
     }
 }

@@ -38,7 +38,7 @@ impl<'a> State<'a> {
     pub(crate) fn copy(&self) -> PrincipalValue {
         let old = self.principal;
         let mut keys = old.keys.copy(self.window);
-        keys.ring.count_recorded(self.finished.keys_in_layer.into());
+        keys.ring.count_recorded(self.finished.keys_in_layer);
         PrincipalValue {
             name: Arc::clone(&old.name),
             keys,
@@ -91,7 +91,17 @@ impl<'a> State<'a> {
     }
 
     pub(crate) fn has_expired_parts(&self) -> bool {
-        self.principal.keys.has_expired_parts(self.window)
+        self.principal.keys.ring.expired(self.window) > 0 || self.has_expired_table()
+    }
+
+    pub(crate) fn has_expired_table(&self) -> bool {
+        self.principal.has_expired_table(self.window)
+    }
+
+    /// Whether the table takes the principal's next new key.
+    #[inline(always)]
+    pub(crate) fn records_in_table(&self) -> bool {
+        self.principal.records_in_table(self.window)
     }
 
     pub(crate) fn has_pending_keys(&self) -> bool {
@@ -121,7 +131,7 @@ impl<'a> State<'a> {
     }
 
     pub(crate) fn live_count(&self) -> u64 {
-        self.principal.keys.live_count(self.window).saturating_add(self.finished.keys_in_layer.into())
+        self.principal.keys.live_count(self.window).saturating_add(self.finished.keys_in_layer)
     }
 
     /// Returns the principal's name and its label.
@@ -135,6 +145,8 @@ impl<'a> State<'a> {
     }
 
     /// Adds admitted keys to the count of a source, if the principal has counters of sources.
+    // Inlined, its logarithm would be computed ahead of time, also by calls without a source.
+    #[inline(never)]
     pub(crate) fn count_for_source(&self, source: u64, keys: u32) {
         if let Some(sources) = &self.principal.sources {
             let now = sources.decay.at(self.window.now_ms);

@@ -46,7 +46,7 @@ fn a_quota_of_less_than_an_id_a_layer_works() {
         let engine = engine(builder().default_quota(quota(rate, 1.0)));
         let alice = &engine.intern("alice", 0);
         assert_eq!(admitted(&engine, alice, 0..100, 0), 1, "{rate} an hour");
-        // Beyond the exact set, into layers that start with room for one.
+        // Beyond the table, into layers that start with room for one.
         remember(&engine, alice, 0..1000, 0);
         assert!((0..1000).all(|pid| engine.track(alice, pid, 1) == Decision::Known), "{rate} an hour");
     }

@@ -173,7 +173,7 @@ fn a_key_that_ends_makes_room_at_once() {
 fn a_key_in_a_bloom_filter_does_not_end_and_the_call_says_so() {
     let engine = engine(builder());
     let alice = &engine.intern("alice", 0);
-    // Without a place, in the exact set, and in a layer.
+    // Without a place, in the table, and in a layer.
     for keys in [0..0, 0..10, 10..100] {
         assert_eq!(admitted(&engine, alice, keys.clone(), 0), keys.end - keys.start);
         assert_eq!(engine.forget(alice, 0, 0), Err(ForgetError::NoKeyLimit));

@@ -67,7 +67,7 @@ fn compare_with_single_calls(way: Way) {
                 assert_eq!(engines[0].sweep(now), engines[1].sweep(now));
             }
             let user = random.below(3) as usize;
-            // One user stays in its exact set, one repeats its keys, and one floods.
+            // One user stays in its table, one repeats its keys, and one floods.
             let distinct = [50, 2_000, 1 << 40][user];
             let count = [0, 1, 2, 63, 64, 65, 129, 700][random.below(8) as usize];
             let keys: Vec<_> = (0..count).map(|_| random.below(distinct)).collect();

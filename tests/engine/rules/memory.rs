@@ -41,7 +41,7 @@ fn remember_charges_nothing() {
     assert_eq!(engine.stats(alice, 1).tokens, 1.0);
 }
 
-/// Ten IDs fit into the exact set, 1,000 need layers.
+/// Ten IDs fit into the table, 1,000 need layers.
 #[test]
 fn known_to_the_bound_and_forgotten_after_the_window() {
     for pids in [10, 1000] {
@@ -100,6 +100,19 @@ fn ghost_hits_count_what_was_forgotten_too_soon() {
         assert_eq!(admitted(&engine, alice, 0..pids, 170 * 60_000), pids);
         assert_eq!(engine.stats(alice, 0).ghost_hits, pids);
     }
+}
+
+#[test]
+fn a_small_principal_keeps_its_ghosts_through_a_sweep_and_beside_new_keys() {
+    let engine = engine(builder());
+    let alice = &engine.intern("alice", 0);
+    admitted(&engine, alice, 0..20, 0);
+    // This call records nothing, and keeps the principal from going idle.
+    assert_eq!(admitted(&engine, alice, 0..1, PERIOD - 1), 0);
+    engine.sweep(HOUR);
+    assert_eq!(admitted(&engine, alice, 100..120, HOUR), 20);
+    assert_eq!(admitted(&engine, alice, 0..20, HOUR), 20);
+    assert_eq!(engine.stats(alice, HOUR).ghost_hits, 20);
 }
 
 #[test]

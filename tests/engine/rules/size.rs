@@ -1,7 +1,7 @@
-//! Layers that grow and shrink with the load, the exact set of a small principal, and false
+//! Layers that grow and shrink with the load, the table of a small principal, and false
 //! positives that do not grow with size. ../false_positives.rs has them by shape and fill.
 
-use super::{PERIOD, admitted, builder, engine, quota, remember};
+use super::{HOUR, PERIOD, admitted, builder, engine, quota, remember};
 use tollgate::Decision;
 
 /// 10,000 long-lived producers under a quota of 100 new IDs an hour.
@@ -162,9 +162,23 @@ fn small_is_exact_and_growing_forgets_nothing() {
     assert!(stats.bytes <= 1536, "{} bytes", stats.bytes);
     admitted(&engine, alice, 64..200, 1);
     assert!((0..200).all(|pid| engine.track(alice, pid, 2) == Decision::Known));
-    // The IDs of the exact set stay there for their window, and are recorded again from there.
+    // The first 64 IDs stay in the table, and are recorded again there.
     assert!((0..64).all(|pid| engine.track(alice, pid, PERIOD * 3) == Decision::Known));
     assert!((0..64).all(|pid| engine.track(alice, pid, PERIOD * 6) == Decision::Known));
+}
+
+/// The table's periods begin with the principal's first key, and the layers' with its 65th.
+#[test]
+fn each_key_stays_for_its_documented_time_whenever_it_comes() {
+    for (keys, step_ms) in [(40, 61_003), (64, 7_001), (150, 9_973)] {
+        let engine = engine(builder().false_positive_rate(1e-6));
+        let alice = &engine.intern("alice", 0);
+        (0..keys).for_each(|key| assert_eq!(engine.track(alice, key, key * step_ms), Decision::Admitted));
+        for key in 0..keys {
+            assert!(engine.contains(alice, key, key * step_ms + HOUR - PERIOD), "{key} of {keys}");
+            assert!(!engine.contains(alice, key, key * step_ms + HOUR), "{key} of {keys}");
+        }
+    }
 }
 
 /// Four layers hold `ids` together. Returns the share of never-seen IDs that are called known, and

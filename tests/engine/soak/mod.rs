@@ -58,7 +58,7 @@ fn kind_of(principal: usize) -> Kind {
     [Kind::Unlimited, Kind::Constant, Kind::Changing, Kind::Default, Kind::OnAndOff][principal % 5]
 }
 
-/// Half of each kind stays within the exact set of 64.
+/// Half of each kind stays within the table of 64.
 fn pool_size(principal: usize) -> u64 {
     if (principal / 5).is_multiple_of(2) { 20 } else { 300 }
 }

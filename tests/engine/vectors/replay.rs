@@ -111,7 +111,7 @@ pub fn limiter(case: &Value) {
         other => panic!("no limiter: {other}"),
     };
     let quota = Quota::per_hour(double(case, "per_hour"), double(case, "burst")).unwrap();
-    // The hash must not matter: an exact set holds all IDs of a case.
+    // The hash must not matter: the table holds all IDs of a case.
     for seed in [0, 1, u64::MAX] {
         let config = Config::builder()
             .seed(seed)

@@ -15,7 +15,7 @@
 //! [`table`](crate::engine::keys::table#terms).
 
 use super::{Table, page, periods};
-use crate::engine::keys::exact_set::EXACT_SET_CAPACITY;
+use crate::engine::keys::EXACT_KEYS;
 use crate::memory::{Budget, Reservation};
 use crate::ring::{WORDS, Window};
 use crate::sync::Arc;
@@ -81,7 +81,7 @@ pub(crate) fn max_bytes(keys: u64, window: Window) -> u64 {
         // 10.5 bytes per key: a little more than the capacity, for calls that race to enlarge it.
         _ => keys.saturating_mul(21) / 2,
     };
-    bytes_beyond_prepaid(page_bytes, Capacity::new(EXACT_SET_CAPACITY as u64, 1).bytes, window)
+    bytes_beyond_prepaid(page_bytes, Capacity::new(EXACT_KEYS, 1).bytes, window)
 }
 
 impl Capacity {
@@ -147,7 +147,7 @@ impl Table {
     pub(crate) fn grow_to_prepaid(&mut self, key_limit: u64, budget: &Budget, window: Window) {
         // A principal that is created under this limit prepays for this many keys. One that was
         // created under a lower limit may have prepaid for fewer, and catches up here.
-        let prepaid_keys = key_limit.min(EXACT_SET_CAPACITY as u64);
+        let prepaid_keys = key_limit.min(EXACT_KEYS);
         if self.capacity.keys < prepaid_keys {
             self.replace_reservation(self.resize_to(prepaid_keys, window), budget, window);
         }

@@ -12,16 +12,17 @@
 //! Terms are defined in [`engine`](crate::engine#terms) and
 //! [`table`](crate::engine::keys::table#terms).
 
-use super::Table;
 use super::capacity::{Capacity, Resize, bytes_beyond_prepaid};
 use super::page::{self, Entry, FINGERPRINT_BITS, FINGERPRINTS, MAX_BUCKETS, Page};
 use super::periods::{Counts, Grid};
 use super::tree::Pages;
+use super::{Table, fingerprint_of};
 use crate::config::MAX_MEMORY_BYTES;
-use crate::engine::keys::exact_set::EXACT_SET_CAPACITY;
-use crate::ring::Window;
+use crate::engine::keys::EXACT_KEYS;
+use crate::ring::{KeyHash, Window};
 use crate::snapshot::{Reader, Writer};
 use crate::sync::Arc;
+use std::borrow::Cow;
 
 /// The maximum number of saved periods whose keys are restored. It exceeds the 64 periods that a
 /// window can have, because the saved engine may have had shorter periods.
@@ -49,10 +50,15 @@ struct SavedPage<'a> {
     end: u64,
     /// One little-endian word for each key: the index of its period in [`SavedTable::starts_ms`] in
     /// the high bits, and its fingerprint in the low 53.
-    words: &'a [[u8; 8]],
+    words: Cow<'a, [[u8; 8]]>,
 }
 
 impl SavedPage<'_> {
+    /// Whether the keys fit into one page.
+    fn fits(&self) -> bool {
+        page::min_buckets(self.words.len() as u64) < MAX_BUCKETS
+    }
+
     /// Returns the fingerprint and the slice number of each key in the newest `slices` slices.
     /// Skips keys outside the page's range.
     fn keys(&self, slices: usize) -> impl Iterator<Item = (u64, usize)> + '_ {
@@ -106,7 +112,7 @@ impl Table {
 impl<'a> SavedTable<'a> {
     /// Reads a table from a snapshot. Returns `None` if the bytes are truncated or inconsistent.
     pub(crate) fn read(reader: &mut Reader<'a>) -> Option<Self> {
-        let prepaid_keys = reader.number_since(7)?.clamp(1, EXACT_SET_CAPACITY as u64) as u8;
+        let prepaid_keys = reader.number_since(7)?.clamp(1, EXACT_KEYS) as u8;
         let capacity = Capacity { keys: reader.number_since(7)?, bytes: reader.number_since(7)? };
         if capacity.keys > capacity.bytes / size_of::<u64>() as u64 || capacity.bytes > MAX_MEMORY_BYTES {
             return None;
@@ -115,15 +121,44 @@ impl<'a> SavedTable<'a> {
         let starts_ms = reader.list(|reader| Some(reader.numbers::<1>()?[0]))?;
         let mut pages = reader.list(|reader| {
             let [first] = reader.numbers()?;
-            Some(SavedPage { first, end: FINGERPRINTS, words: reader.slice()? })
+            Some(SavedPage { first, end: FINGERPRINTS, words: reader.slice()?.into() })
         })?;
         for index in 1..pages.len() {
             pages[index - 1].end = pages[index].first;
         }
         let covers_all = pages.first().map_or(starts_ms.is_empty(), |page| page.first == 0);
         let is_sorted = pages.iter().all(|page| page.first < page.end) && starts_ms.iter().rev().is_sorted();
-        let fits = pages.iter().all(|page| page::min_buckets(page.words.len() as u64) < MAX_BUCKETS);
+        let fits = pages.iter().all(SavedPage::fits);
         (covers_all && is_sorted && fits).then_some(Self { starts_ms, pages, prepaid_keys, capacity })
+    }
+
+    /// Adds the keys that an older snapshot has `listed` beside its table, each with the time at
+    /// which it was recorded. Each such time becomes a saved period. Returns `None` if a page
+    /// overflows.
+    pub(crate) fn add_listed(&mut self, listed: &[(KeyHash, u64)]) -> Option<()> {
+        if listed.is_empty() {
+            return Some(());
+        }
+        self.starts_ms.truncate(MAX_PERIODS);
+        let old_starts_ms = self.starts_ms.clone();
+        self.starts_ms.extend(listed.iter().map(|&(_, recorded_ms)| recorded_ms));
+        self.starts_ms.sort_unstable_by(|one, next| next.cmp(one));
+        self.starts_ms.dedup();
+        if self.pages.is_empty() {
+            self.pages.push(SavedPage { first: 0, end: FINGERPRINTS, words: Cow::default() });
+        }
+        let to_word = |(fingerprint, recorded_ms): (u64, u64)| {
+            let age = self.starts_ms.partition_point(|&start_ms| start_ms > recorded_ms) as u64;
+            (age << FINGERPRINT_BITS | fingerprint).to_le_bytes()
+        };
+        for page in &mut self.pages {
+            let old = page.keys(old_starts_ms.len() * SLICES_PER_PERIOD);
+            let old = old.map(|(fingerprint, slice)| (fingerprint, old_starts_ms[slice / SLICES_PER_PERIOD]));
+            let new = listed.iter().map(|&(hash, recorded_ms)| (fingerprint_of(hash), recorded_ms));
+            let new = new.filter(|(fingerprint, _)| (page.first..page.end).contains(fingerprint));
+            page.words = old.chain(new).map(to_word).collect();
+        }
+        self.pages.iter().all(SavedPage::fits).then_some(())
     }
 
     /// Returns the number of saved keys, or `u64::MAX` if the table has more than one page.
@@ -236,9 +271,7 @@ impl<'a> SavedTable<'a> {
 
 #[cfg(all(test, not(tollgate_loom)))]
 mod tests {
-    use super::super::fingerprint_of;
     use super::*;
-    use crate::ring::KeyHash;
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 
@@ -269,7 +302,7 @@ mod tests {
             let words: Vec<_> = (0..starts_ms.len() as u64).map(word).collect();
             let saved = SavedTable {
                 starts_ms,
-                pages: vec![SavedPage { first: 0, end: FINGERPRINTS, words: &words }],
+                pages: vec![SavedPage { first: 0, end: FINGERPRINTS, words: words.into() }],
                 prepaid_keys: 64,
                 capacity: None,
             };
