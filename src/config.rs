@@ -26,7 +26,8 @@ pub const MIN_MEMORY_BYTES: u64 = 1 << 20;
 pub const MIN_MEMORY_BYTES: u64 = 1 << 11;
 pub const MAX_MEMORY_BYTES: u64 = 1 << 40;
 /// Memory that the registry takes for each principal that may come: its slot and its place in the
-/// stack of free slots (28), a counter in each of twelve rows (96), and its part of the index (32).
+/// stack of free slots (32 of 36; the principal pays for the rest), a counter in each of twelve
+/// rows (96), and its part of the index (32).
 const BYTES_PER_PRINCIPAL_SLOT: u64 = 160;
 /// A limiter has no such counters.
 const BYTES_PER_TENANT_SLOT: u64 = 64;

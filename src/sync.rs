@@ -38,7 +38,8 @@ pub(crate) fn next_serial() -> u64 {
 
 #[cfg(not(tollgate_loom))]
 mod real {
-    use super::{Arc, step};
+    use super::{Arc, OnceLock, step};
+    use arc_swap::ArcSwapOption;
     pub(crate) use portable_atomic::AtomicU128;
     use std::mem::ManuallyDrop;
     pub(crate) use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering, fence};
@@ -46,34 +47,48 @@ mod real {
     pub(crate) type Guard<T> = arc_swap::Guard<Option<Arc<T>>>;
 
     /// A cell with a shared immutable value that is replaced as a whole, or with none.
-    pub(crate) struct Swap<T>(ManuallyDrop<arc_swap::ArcSwapOption<T>>);
+    ///
+    /// Each write to an arc-swap cell scans all threads. So that cell is only created with the
+    /// first value, which the `OnceLock` publishes with the same release and acquire.
+    pub(crate) struct Swap<T>(OnceLock<ManuallyDrop<ArcSwapOption<T>>>);
 
     /// arc-swap's own drop looks at every thread, even for an empty cell, which owns nothing.
     impl<T> Drop for Swap<T> {
         fn drop(&mut self) {
-            if self.0.load().is_some() {
-                self.0.store(None);
+            if let Some(cell) = self.0.get().filter(|cell| cell.load().is_some()) {
+                cell.store(None);
             }
         }
     }
 
     impl<T> Swap<T> {
         pub(crate) fn new(value: Option<T>) -> Self {
-            Self(ManuallyDrop::new(value.map(Arc::new).into()))
+            Self(value.map_or_else(OnceLock::new, |value| Self::cell_of(Some(value)).into()))
+        }
+
+        fn cell_of(value: Option<T>) -> ManuallyDrop<ArcSwapOption<T>> {
+            ManuallyDrop::new(value.map(Arc::new).into())
         }
 
         /// Wait-free, except for a thread's first load, which may allocate.
-        #[inline]
+        #[inline(always)]
         pub(crate) fn load(&self) -> Guard<T> {
             step();
-            self.0.load()
+            match self.0.get() {
+                Some(cell) => cell.load(),
+                None => Guard::from_inner(None),
+            }
         }
 
         pub(crate) fn store(&self, value: Option<T>) {
             step();
-            #[cfg(test)]
-            super::SWAPS.set(super::SWAPS.get() + 1);
-            self.0.store(value.map(Arc::new));
+            let mut unstored = Some(value);
+            let cell = self.0.get_or_init(|| Self::cell_of(unstored.take().flatten()));
+            if let Some(value) = unstored {
+                #[cfg(test)]
+                super::SWAPS.set(super::SWAPS.get() + 1);
+                cell.store(value.map(Arc::new));
+            }
         }
 
         /// Puts `next` in place of `current`. `false` if another value was there already.
@@ -82,7 +97,7 @@ mod real {
             step();
             #[cfg(test)]
             super::SWAPS.set(super::SWAPS.get() + 1);
-            let previous = self.0.compare_and_swap(current, next);
+            let previous = self.0.get_or_init(|| Self::cell_of(None)).compare_and_swap(current, next);
             previous.as_ref().map(Arc::as_ptr) == current.as_ref().map(Arc::as_ptr)
         }
     }

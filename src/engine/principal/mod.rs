@@ -45,10 +45,11 @@ const PRINCIPAL_BYTES: u64 = 472;
 /// longer fit into its memory limit.
 const PREPAID_KEYS_BYTES: u64 = 976;
 
-// `PRINCIPAL_BYTES` covers the value, its `Shared`, and the reference counts of three `Arc`s.
+// `PRINCIPAL_BYTES` covers the value, its `Shared`, and the reference counts of three `Arc`s. It
+// also has the 4 bytes by which a slot exceeds what the config counts for it.
 #[cfg(not(tollgate_loom))]
 const _: () =
-    assert!((size_of::<Published>() + size_of::<Shared>()) as u64 + 3 * ARC_BYTES <= PRINCIPAL_BYTES);
+    assert!((size_of::<Published>() + size_of::<Shared>()) as u64 + 3 * ARC_BYTES + 4 <= PRINCIPAL_BYTES);
 
 /// The handle of a principal: the number of its slot, below a serial number of 43 bits.
 ///
@@ -86,8 +87,6 @@ pub(crate) const NO_KEY_LIMIT: u64 = u64::MAX;
 /// The memory reservation and the statistics that all values of one principal share.
 pub(crate) struct Shared {
     memory: NameMemory,
-    /// The number of Known answers that the slot had already counted for its earlier principals.
-    known_before: u64,
     pub(crate) throttled: AtomicU64,
     pub(crate) re_recorded: AtomicU64,
     pub(crate) ghost_hits: AtomicU64,
@@ -141,6 +140,8 @@ pub(crate) struct PrincipalValue {
     pub(crate) sources: Option<Arc<CountedSources>>,
     /// The number of keys that the principal had admitted when this value was published.
     pub(crate) admitted: u64,
+    /// The number of Known answers that the slot had already counted for its earlier principals.
+    pub(crate) known_before: u64,
     pub(crate) shared: Arc<Shared>,
     pub(crate) label: Option<Arc<Label>>,
     /// The number of keys whose memory was reserved when the principal was created, at most 64.
@@ -182,7 +183,6 @@ impl PrincipalValue {
     ) -> Self {
         let shared = Shared {
             memory,
-            known_before,
             throttled: AtomicU64::new(0),
             re_recorded: AtomicU64::new(0),
             ghost_hits: AtomicU64::new(0),
@@ -197,6 +197,7 @@ impl PrincipalValue {
             key_limit: NO_KEY_LIMIT,
             sources: None,
             admitted: 0,
+            known_before,
             shared: Arc::new(shared),
             label: None,
             has_own_quota: false,
@@ -275,7 +276,7 @@ impl PrincipalValue {
     /// Returns the number of this principal's Known answers. `of_slot` is the slot's count, which
     /// includes the slot's earlier principals.
     pub(crate) fn known(&self, of_slot: u64) -> u64 {
-        of_slot.wrapping_sub(self.shared.known_before)
+        of_slot.wrapping_sub(self.known_before)
     }
 
     /// Returns the principal's statistics. `known` is the slot's count of Known answers, which
