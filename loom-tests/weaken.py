@@ -63,7 +63,7 @@ ROWS: list[tuple[str, str, str, str, str]] = [
      "racers_on_one_new_id_across_a_rotation re_record_against_rotation a_known_id_against_a_sweep "
      "a_quota_set_while_the_default_is_followed_holds racers_for_the_last_place_under_a_key_limit"),
     ("a view does not finish the last change", "engine/principal/view.rs",
-     r"finished.number < descriptor.number\(\)", "false",
+     r"finished.number < descriptor.number\(\).into\(\)", "false",
      "racers_on_one_new_id racers_on_many_new_ids racers_on_one_new_id_in_a_table racers_on_one_unfinished_key "
      "the_key_that_took_the_last_place_is_not_refused renewed_keys_against_an_end"),
     ("the fast path takes no notice of an end", "engine/keys/table/page.rs",

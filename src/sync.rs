@@ -122,7 +122,7 @@ mod real {
     ///
     /// A thread gives its row back with release, and the next one takes it with acquire. So the
     /// next one sees all counts of the row.
-    #[inline]
+    #[inline(always)]
     pub(crate) fn own_row() -> Option<usize> {
         static TAKEN: [AtomicBool; OWN_ROWS] = [const { AtomicBool::new(false) }; OWN_ROWS];
         struct Row(Option<usize>);

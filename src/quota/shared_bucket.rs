@@ -157,6 +157,8 @@ impl SharedBucket {
     /// Returns the milliseconds until the rule at the top of this file gives a token to a source
     /// that has recently added `count` keys, or 0 if it does so now. `ahead` other keys of that
     /// source take their tokens first.
+    // Inlined, its logarithm would be computed ahead of time, also by calls without a source.
+    #[inline(never)]
     fn wait(&self, ahead: u32, count: f64, now: u64) -> u64 {
         let Refill { interval, full } = self.refill();
         let (bucket, reserve) = (self.bucket.level(now), self.reserve(now));

@@ -104,12 +104,14 @@ impl Descriptor {
 }
 
 /// The sums of all finished changes to one value. A reader adds them to the value's own counts.
+///
+/// Each field is a whole word. With narrower ones, each copy would wait for their stores to finish.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Finished {
     /// The sequence number of the last finished change, or 0 if there is none.
-    pub(super) number: u16,
+    pub(super) number: u64,
     /// The number of keys that the finished changes have recorded in the newest layer.
-    pub(super) keys_in_layer: u16,
+    pub(super) keys_in_layer: u64,
     /// What the finished changes have taken from the quota. `spent.tokens` is the number of
     /// admitted keys, even if the principal has no quota.
     pub(super) spent: Spent,
@@ -118,14 +120,15 @@ pub(super) struct Finished {
 impl Finished {
     #[inline(always)]
     pub(super) fn pack(self) -> u128 {
-        let counts = u64::from(self.number) << 32 | u64::from(self.keys_in_layer) << 16 | self.spent.tokens;
+        let counts = self.number << 32 | self.keys_in_layer << 16 | self.spent.tokens;
         u128::from(counts) << 64 | u128::from(self.spent.ticks)
     }
 
     #[inline(always)]
     pub(super) fn unpack(word: u128) -> Self {
-        let spent = Spent { tokens: u64::from((word >> 64) as u16), ticks: word as u64 };
-        Self { number: (word >> 96) as u16, keys_in_layer: (word >> 80) as u16, spent }
+        let count_at = |shift: u32| u64::from((word >> shift) as u16);
+        let spent = Spent { tokens: count_at(64), ticks: word as u64 };
+        Self { number: count_at(96), keys_in_layer: count_at(80), spent }
     }
 }
 

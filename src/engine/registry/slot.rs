@@ -87,7 +87,7 @@ impl Slot {
         self.principal.store(principal);
     }
 
-    #[inline]
+    #[inline(always)]
     pub(crate) fn load(&self) -> Loaded {
         self.principal.load()
     }
