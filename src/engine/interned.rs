@@ -112,6 +112,14 @@ impl Engine {
         (principal.id() != PrincipalId::NONE || self.find_or_add(&principal).is_some()).then_some(principal)
     }
 
+    /// Returns whether the principal has a place in the engine: it has brought a key or got a limit
+    /// of its own, and no sweep has dropped it since. This is far faster than
+    /// [`stats`](Self::stats), and keeps no principal from going idle.
+    #[must_use]
+    pub fn has_place(&self, principal: &Principal) -> bool {
+        self.with_handle(principal, |id| self.view(id, |_| ())).is_some()
+    }
+
     /// Calls `visit` with each principal that has a place in the engine, in no particular order.
     pub fn for_each_principal(&self, mut visit: impl FnMut(Principal)) {
         for value in self.principals() {

@@ -3,8 +3,9 @@
 use super::boundary::{
     borrow, borrow_output_slice, borrow_str, catch_panic, drop_raw, into_raw, write_c_str, write_output,
 };
-use super::engine::{tollgate_engine, tollgate_principal};
+use super::engine::{ask, tollgate_engine, tollgate_principal};
 use super::status::{attempt, attempt_at, tollgate_status};
+use crate::Engine;
 use std::os::raw::c_char;
 
 /// Gets the principal with this name. Free it with tollgate_principal_free.
@@ -40,6 +41,18 @@ pub unsafe extern "C" fn tollgate_intern(
 pub unsafe extern "C" fn tollgate_principal_free(principal: *mut tollgate_principal) {
     // SAFETY: the caller hands over what tollgate_intern or tollgate_list_principals gave.
     catch_panic((), || unsafe { drop_raw(principal) });
+}
+
+/// Returns true if the principal has a place in the engine: it has brought a key or got a limit of
+/// its own, and no sweep has dropped it since. Returns false for NULL. This is far faster than
+/// tollgate_read_stats.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn tollgate_has_place(
+    engine: *const tollgate_engine,
+    principal: *const tollgate_principal,
+) -> bool {
+    // SAFETY: NULL or live, by the caller's promise.
+    unsafe { ask(engine, principal, false, Engine::has_place) }
 }
 
 /// Lists all principals that have a place in the engine. Free each with tollgate_principal_free.

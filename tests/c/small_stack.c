@@ -100,6 +100,7 @@ static void key_limits(const tollgate_engine *engine, const tollgate_principal *
     (void)tollgate_has_own_key_limit(engine, alice);
     (void)tollgate_has_own_quota(engine, alice);
     const uint64_t key = tollgate_key_of(engine, NAME("a key that is new"));
+    CHECK(tollgate_has_place(engine, alice));
     CHECK(exported_kind(tollgate_track(engine, alice, key, now)) == TOLLGATE_KIND_THROTTLED);
     CHECK(tollgate_refusal(engine, alice, NULL, key, now) == TOLLGATE_REASON_KEY_LIMIT);
     SUCCEEDS(tollgate_wait_ms(engine, alice, 1, now, &number));

@@ -154,6 +154,7 @@ void key_limits_hold_from_the_next_call() {
     CHECK(engine.try_set_key_limit("bob", tollgate::no_key_limit, 0ms).ok() && track("b").admitted());
     CHECK(must(engine.try_key_limit(bob)) == tollgate::no_key_limit);
     CHECK(engine.has_own_key_limit(bob) && !engine.has_own_quota(bob));
+    CHECK(engine.has_place(bob) && !engine.has_place(must(engine.try_intern("nobody", 0ms))));
     CHECK(engine.try_forget(bob, engine.key_of("b"), 0ms).status() == tollgate::Status::NoKeyLimit);
     CHECK(engine.try_clear_key_limit("bob", 0ms).ok() && track("c").throttled() && track("b").known());
     CHECK(engine.try_set_default_key_limit(3, 0ms).ok() && track("c").admitted() && track("d").throttled());

@@ -164,6 +164,7 @@ static int key_limits(void) {
     CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == UINT64_MAX);
     CHECK(!tollgate_has_own_quota(NULL, alice) && !tollgate_has_own_key_limit(engine, NULL));
     CHECK(kind(tollgate_track(engine, alice, 3, 0)) == TOLLGATE_KIND_ADMITTED);
+    CHECK(tollgate_has_place(engine, alice) && !tollgate_has_place(engine, nullptr));
     CHECK(tollgate_forget(engine, alice, 3, 0).status == TOLLGATE_STATUS_NO_KEY_LIMIT);
     CHECK(tollgate_clear_key_limit(engine, NAME("alice"), 0) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 4, 0)) == TOLLGATE_KIND_THROTTLED);

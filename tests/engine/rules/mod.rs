@@ -39,7 +39,9 @@ fn admitted(engine: &Engine, id: &Principal, pids: std::ops::Range<u64>, now: u6
 }
 
 fn has_place(engine: &Engine, principal: &Principal) -> bool {
-    engine.stats(principal, 0).bytes > 0
+    let has_place = engine.has_place(principal);
+    assert_eq!(has_place, engine.stats(principal, 0).bytes > 0);
+    has_place
 }
 
 /// Brings the key 0 of a name, and returns the principal if it has a place.
