@@ -86,6 +86,8 @@ pub(crate) use admit::Outcome;
 pub use admit::Pinned;
 pub use interned::Principal;
 pub(crate) use name::Name;
+#[cfg(all(feature = "jni", not(tollgate_loom)))]
+pub(crate) use principal::Operation;
 pub(crate) use principal::OwnLimits;
 pub(crate) use principal::PrincipalId;
 pub use size::FilterSize;

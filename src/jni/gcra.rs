@@ -1,61 +1,25 @@
 //! The native methods of `io.tollgate.Gcra`.
 
-use super::boundary::{
-    Unused, call_lazy_env, call_no_throw, drop_handle, into_handle, to_clock_kind, to_time_ms, to_wait_ms,
-};
+use super::boundary::{to_clock_kind, to_wait_ms};
+use super::handles::{Handle, into_handle};
 use crate::rate::{Gcra, Refill};
-use jni::EnvUnowned;
-use jni::objects::JClass;
-use jni::sys::{jboolean, jdouble, jlong};
+use jni::sys::jlong;
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_Gcra_make<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    per_hour: jdouble,
-    capacity: jdouble,
-    now_ms: jlong,
-    is_event_time: jboolean,
-) -> jlong {
-    call_lazy_env(&mut env, |_| {
-        let bucket = Gcra::full(Refill::per_hour(per_hour, capacity)?, to_time_ms(now_ms));
+native_methods! {
+    class Gcra;
+
+    fn make(_, per_hour: f64, capacity: f64, now_ms: u64, is_event_time: bool) -> jlong {
+        let bucket = Gcra::full(Refill::per_hour(per_hour, capacity)?, now_ms);
         Ok(into_handle(bucket.clock_kind(to_clock_kind(is_event_time))))
-    })
-}
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_Gcra_free(_: Unused, _: Unused, handle: jlong) {
-    // SAFETY: 0, or from `make`, and Java calls this once, when no call can be under way.
-    unsafe { drop_handle::<Gcra>(handle) };
-}
+    #[on_error(0)]
+    fn charge(_, bucket: Handle<Gcra>, now_ms: u64) -> jlong {
+        Ok(to_wait_ms(bucket.get()?.charge(now_ms)))
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_Gcra_charge(_: Unused, _: Unused, handle: jlong, now_ms: jlong) -> jlong {
-    // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { call_no_throw(handle, 0, |bucket: &Gcra| to_wait_ms(bucket.charge(to_time_ms(now_ms)))) }
-}
-
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_Gcra_tokens(
-    _: Unused,
-    _: Unused,
-    handle: jlong,
-    now_ms: jlong,
-) -> jdouble {
-    // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { call_no_throw(handle, f64::NAN, |bucket: &Gcra| bucket.tokens(to_time_ms(now_ms))) }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use std::ptr::null_mut;
-
-    #[test]
-    fn a_null_handle_has_no_level_and_nobody_waits() {
-        let none = null_mut();
-        assert_eq!(Java_io_tollgate_Gcra_charge(none, none, 0, 1), 0);
-        assert!(Java_io_tollgate_Gcra_tokens(none, none, 0, 1).is_nan());
-        Java_io_tollgate_Gcra_free(none, none, 0);
+    #[on_error(f64::NAN)]
+    fn tokens(_, bucket: Handle<Gcra>, now_ms: u64) -> f64 {
+        Ok(bucket.get()?.tokens(now_ms))
     }
 }

@@ -5,7 +5,7 @@
 //! array's first five *words* as arguments, and a short key needs nothing else.
 
 use super::arrays::read_bytes;
-use super::boundary::JavaException;
+use super::boundary::{JavaException, JavaResult};
 use crate::Key;
 use jni::EnvUnowned;
 use jni::objects::JByteArray;
@@ -16,7 +16,7 @@ use std::mem::MaybeUninit;
 const STACK_BYTES: usize = 512;
 
 /// The first bytes of a key, as `KeyBytes.word` returns them.
-pub(super) type Words = [jlong; 5];
+pub(super) type Words = [u64; 5];
 
 /// Room for the bytes of one key.
 pub(super) struct KeyBuffer {
@@ -38,7 +38,7 @@ impl KeyBuffer {
         array: &JByteArray<'_>,
         number: jlong,
         words: Option<Words>,
-    ) -> Result<Key<'_>, JavaException> {
+    ) -> JavaResult<Key<'_>> {
         if array.is_null() {
             return Ok(Key::Integer(number as u64));
         }
@@ -53,10 +53,10 @@ impl KeyBuffer {
         array: &JByteArray<'_>,
         length: jlong,
         words: Option<Words>,
-    ) -> Result<&[u8], JavaException> {
+    ) -> JavaResult<&[u8]> {
         let length = length as usize;
         if let Some(words) = words.filter(|_| length <= size_of::<Words>()) {
-            let bytes = words.map(jlong::to_le_bytes);
+            let bytes = words.map(u64::to_le_bytes);
             return Ok(&self.stack[..size_of::<Words>()].write_copy_of_slice(bytes.as_flattened())[..length]);
         }
         if array.is_null() {
@@ -75,12 +75,12 @@ impl KeyBuffer {
         array: &JByteArray<'_>,
         length: jlong,
         words: Option<Words>,
-    ) -> Result<&str, JavaException> {
+    ) -> JavaResult<&str> {
         Ok(str::from_utf8(self.bytes(env, array, length, words)?).expect("Java passes UTF-8"))
     }
 
     #[cold]
-    fn on_heap(&mut self, length: usize) -> Result<&mut [MaybeUninit<u8>], JavaException> {
+    fn on_heap(&mut self, length: usize) -> JavaResult<&mut [MaybeUninit<u8>]> {
         let failed =
             |_| JavaException::OutOfMemory(format!("the system has no memory for a key of {length} bytes"));
         self.heap.try_reserve_exact(length).map_err(failed)?;

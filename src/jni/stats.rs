@@ -1,19 +1,18 @@
 //! The native methods of `io.tollgate.NativeEngine` that read counters.
 
 use super::arrays::{write_doubles, write_longs};
-use super::boundary::{call_lazy_env, to_jlong, to_time_ms};
-use super::closable::open;
+use super::boundary::to_jlong;
+use super::closable::Object;
 use super::principal::ask;
-use crate::Stats;
-use jni::EnvUnowned;
-use jni::objects::{JClass, JDoubleArray, JLongArray, JObject};
-use jni::sys::{jdouble, jint, jlong};
+use crate::{Engine, Stats};
+use jni::objects::{JDoubleArray, JLongArray, JObject};
+use jni::sys::{jint, jlong};
 
 /// `NativeEngine.MAX_SOURCES`.
 const MAX_SOURCES: usize = 64;
 
 /// The counts, and then the gauges, in the order of the components of `TollgateStats`.
-fn spread(stats: &Stats) -> ([jlong; 8], [jdouble; 5]) {
+fn spread(stats: &Stats) -> ([jlong; 8], [f64; 5]) {
     let counts = [
         stats.known,
         stats.admitted,
@@ -29,73 +28,43 @@ fn spread(stats: &Stats) -> ([jlong; 8], [jdouble; 5]) {
     (counts.map(to_jlong), gauges)
 }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_stats<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    principal: JObject<'_>,
-    id: jlong,
-    now_ms: jlong,
-    counts: JLongArray<'frame>,
-    gauges: JDoubleArray<'frame>,
-) {
-    call_lazy_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine = unsafe { open(handle) }?;
-        let stats = ask(env, &principal, id, |principal| engine.stats(principal, to_time_ms(now_ms)));
-        let (c, g) = spread(&stats);
-        // SAFETY: `NativeAnswers` passes arrays of these lengths.
+native_methods! {
+    class NativeEngine;
+
+    fn stats(
+        env, engine: Object<Engine>, principal: JObject, id: u64, now_ms: u64, counts: JLongArray,
+        gauges: JDoubleArray,
+    ) {
+        let engine = engine.open()?;
+        let stats = spread(&ask(env, &principal, id, |principal| engine.stats(principal, now_ms))?);
+        // SAFETY: `NativeAnswers.stats` has made the arrays, with 8 and 5 elements.
         unsafe {
-            write_longs(env, &counts, 0, &c);
-            write_doubles(env, &gauges, 0, &g);
+            write_longs(env, &counts, 0, &stats.0);
+            write_doubles(env, &gauges, 0, &stats.1);
         }
         Ok(())
-    });
-}
+    }
 
-/// Writes the heaviest sources and their counts, and returns their number.
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_sources<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    principal: JObject<'_>,
-    id: jlong,
-    now_ms: jlong,
-    sources: JLongArray<'frame>,
-    new_pids: JDoubleArray<'frame>,
-) -> jint {
-    call_lazy_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine = unsafe { open(handle) }?;
-        let mut held = ask(env, &principal, id, |principal| engine.sources(principal, to_time_ms(now_ms)));
-        held.truncate(MAX_SOURCES);
-        let keys: Vec<_> = held.iter().map(|count| count.source as jlong).collect();
-        let counts: Vec<_> = held.iter().map(|count| count.new_ids).collect();
-        // SAFETY: `NativeAnswers` passes arrays of `MAX_SOURCES` elements.
+    /// Writes the heaviest sources and their counts, and returns their number.
+    fn sources(
+        env, engine: Object<Engine>, principal: JObject, id: u64, now_ms: u64, sources: JLongArray,
+        new_pids: JDoubleArray,
+    ) -> jint {
+        let engine = engine.open()?;
+        let held = ask(env, &principal, id, |principal| engine.sources(principal, now_ms))?;
+        let (keys, counts): (Vec<_>, Vec<_>) =
+            held.iter().take(MAX_SOURCES).map(|count| (count.source as jlong, count.new_ids)).unzip();
+        // SAFETY: `NativeAnswers.sources` has made the arrays, with `MAX_SOURCES` elements.
         unsafe {
             write_longs(env, &sources, 0, &keys);
             write_doubles(env, &new_pids, 0, &counts);
         }
-        Ok(jint::try_from(held.len()).unwrap_or(jint::MAX))
-    })
-}
+        Ok(keys.len() as jint)
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_totals<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    now_ms: jlong,
-    counts: JLongArray<'frame>,
-    gauges: JDoubleArray<'frame>,
-) {
-    call_lazy_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine = unsafe { open(handle) }?;
-        let totals = engine.totals(to_time_ms(now_ms));
-        let (c, g) = spread(&totals.stats);
+    fn totals(env, engine: Object<Engine>, now_ms: u64, counts: JLongArray, gauges: JDoubleArray) {
+        let totals = engine.open()?.totals(now_ms);
+        let stats = spread(&totals.stats);
         let rest = [
             totals.principals,
             totals.overflow_interns,
@@ -103,38 +72,20 @@ extern "system" fn Java_io_tollgate_NativeEngine_totals<'frame>(
             totals.memory_bytes,
             totals.time_jumps,
         ];
-        // SAFETY: `NativeAnswers` passes arrays of these lengths.
+        // SAFETY: `NativeAnswers.totals` has made the arrays, with 13 and 5 elements.
         unsafe {
-            write_longs(env, &counts, 0, &c);
+            write_longs(env, &counts, 0, &stats.0);
             write_longs(env, &counts, 8, &rest.map(to_jlong));
-            write_doubles(env, &gauges, 0, &g);
+            write_doubles(env, &gauges, 0, &stats.1);
         }
         Ok(())
-    });
-}
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_ignoredSources<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-) -> jlong {
-    call_lazy_env(&mut env, |_| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine = unsafe { open(handle) }?;
-        Ok(to_jlong(engine.ignored_sources()))
-    })
-}
+    fn ignoredSources(_, engine: Object<Engine>) -> jlong {
+        Ok(to_jlong(engine.open()?.ignored_sources()))
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_NativeEngine_refusedForMemory<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-) -> jlong {
-    call_lazy_env(&mut env, |_| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let engine = unsafe { open(handle) }?;
-        Ok(to_jlong(engine.refused_for_memory()))
-    })
+    fn refusedForMemory(_, engine: Object<Engine>) -> jlong {
+        Ok(to_jlong(engine.open()?.refused_for_memory()))
+    }
 }

@@ -1,23 +1,21 @@
 //! The native methods of `io.tollgate.KeyLimiter`.
 
-use super::{call_time, not_restored, replaced_time, window};
-use crate::file;
-use crate::jni::boundary::{
-    JavaException, Unused, call_lazy_env, call_no_throw, call_with_env, drop_handle, into_handle, to_amount,
-    to_clock_kind, to_jlong, with_original_value,
-};
-use crate::jni::closable::{Closable, open_as};
+use super::{Start, call_time, create, replaced_time, window};
+use crate::jni::boundary::{JavaException, to_clock_kind, to_jlong, to_unsigned};
+use crate::jni::closable::{Closable, JavaClass, Object};
 use crate::jni::key::KeyBuffer;
 use crate::jni::quota::key_limit;
-use crate::jni::snapshot::{copy_of, to_array};
+use crate::jni::snapshot::{to_array, to_file};
 use crate::{KeyLimiter, Quota, Refused};
-use jni::EnvUnowned;
-use jni::objects::{JByteArray, JClass, JString};
-use jni::sys::{jboolean, jdouble, jint, jlong};
-use std::path::Path;
+use jni::objects::{JByteArray, JString};
+use jni::sys::{jint, jlong};
+use std::io;
 use std::time::Duration;
 
-pub(super) const CLASS: &str = "KeyLimiter";
+impl JavaClass for KeyLimiter {
+    const NAME: &str = "KeyLimiter";
+}
+
 /// `KeyLimiter.Result.REASON_BITS`.
 const REASON_BITS: u32 = 8;
 /// The answers for a key that passes have no reason. `KeyLimiter.Insertion` has the same numbers.
@@ -54,25 +52,14 @@ pub(super) fn pack(answer: Result<bool, Refused>) -> jlong {
     }
 }
 
-/// Restores from `snapshot` or from `path`. If both are null, the limiter is empty.
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_make<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    given: jint,
-    keys: jlong,
-    per_hour: jdouble,
-    burst: jdouble,
-    window_seconds: jlong,
-    window_nanos: jint,
-    max_tenants: jint,
-    max_memory_bytes: jlong,
-    snapshot: JByteArray<'frame>,
-    path: JString<'frame>,
-    now_ms: jlong,
-    is_event_time: jboolean,
-) -> jlong {
-    call_with_env(&mut env, |env| {
+native_methods! {
+    class KeyLimiter;
+
+    fn make(
+        env, given: jint, keys: jlong, per_hour: f64, burst: f64, window_seconds: jlong, window_nanos: jint,
+        max_tenants: jint, max_memory_bytes: jlong, snapshot: JByteArray, path: JString, now_ms: jlong,
+        is_event_time: bool,
+    ) -> jlong {
         let is_given = |bit| given & bit != 0;
         let mut builder = KeyLimiter::builder().clock_kind(to_clock_kind(is_event_time));
         if is_given(given::KEY_LIMIT) {
@@ -85,73 +72,39 @@ extern "system" fn Java_io_tollgate_KeyLimiter_make<'frame>(
             builder = builder.window(window(window_seconds, window_nanos));
         }
         if is_given(given::MAX_TENANTS) {
-            builder = builder.max_tenants(u32::try_from(max_tenants).unwrap_or(0));
+            builder = builder.max_tenants(to_unsigned(max_tenants));
         }
         if is_given(given::MAX_MEMORY_BYTES) {
-            builder = builder.max_memory_bytes(to_amount(max_memory_bytes));
+            builder = builder.max_memory_bytes(to_unsigned(max_memory_bytes));
         }
         if let Some(now_ms) = replaced_time(now_ms) {
             builder = builder.clock(move || Duration::from_millis(now_ms));
         }
-
         let numbers = [
             ("window", window_seconds),
             ("max_tenants", max_tenants.into()),
             ("max_memory_bytes", max_memory_bytes),
         ];
-        let limiter = if !snapshot.is_null() {
-            builder
-                .restore(&copy_of(env, &snapshot)?)
-                .map_err(|failed| not_restored(failed, None, &numbers))?
-        } else if !path.is_null() {
-            let path = path.try_to_string(env)?;
-            builder.restore_file(&path).map_err(|failed| not_restored(failed, Some(&path), &numbers))?
-        } else {
-            builder.build().map_err(|error| with_original_value(error, &numbers))?
-        };
-        Ok(into_handle(Closable::new(limiter)))
-    })
-}
+        create(env, (&snapshot, &path), &numbers, |start| match start {
+            Start::Empty => builder.build().map_err(io::Error::other),
+            Start::Snapshot(bytes) => builder.restore(bytes),
+            Start::File(path) => builder.restore_file(path),
+        })
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_free(_: Unused, _: Unused, handle: jlong) {
-    // SAFETY: 0, or from `make`, and Java calls this once, when no call can be under way.
-    unsafe { drop_handle::<Closable<KeyLimiter>>(handle) };
-}
+    #[on_error(())]
+    fn release(_, limiter: Object<KeyLimiter>) {
+        limiter.get().map(Closable::close)
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_close(_: Unused, _: Unused, handle: jlong) {
-    // SAFETY: 0 or live; see src/jni/boundary.rs.
-    unsafe { call_no_throw(handle, (), Closable::<KeyLimiter>::close) };
-}
-
-/// Makes one of the calls of [`operation`] about a key. An insert returns the result of [`pack`].
-/// The others return 1 for `true`.
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_one<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: Unused,
-    handle: jlong,
-    operation: jint,
-    tenant_bytes: JByteArray<'frame>,
-    tenant: jlong,
-    t0: jlong,
-    t1: jlong,
-    t2: jlong,
-    t3: jlong,
-    t4: jlong,
-    key_bytes: JByteArray<'frame>,
-    key: jlong,
-    k0: jlong,
-    k1: jlong,
-    k2: jlong,
-    k3: jlong,
-    k4: jlong,
-    now_ms: jlong,
-) -> jlong {
-    call_lazy_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+    /// Makes one of the calls of [`operation`] about a key. An insert returns the result of [`pack`].
+    /// The others return 1 for `true`.
+    fn one(
+        env, limiter: Object<KeyLimiter>, operation: jint,
+        tenant_bytes: JByteArray, tenant: jlong, t0: u64, t1: u64, t2: u64, t3: u64, t4: u64,
+        key_bytes: JByteArray, key: jlong, k0: u64, k1: u64, k2: u64, k3: u64, k4: u64, now_ms: jlong,
+    ) -> jlong {
+        let limiter = limiter.open()?;
         let mut tenant_buffer = KeyBuffer::new();
         let tenant = tenant_buffer.key(env, &tenant_bytes, tenant, Some([t0, t1, t2, t3, t4]))?;
         let mut key_buffer = KeyBuffer::new();
@@ -163,104 +116,37 @@ extern "system" fn Java_io_tollgate_KeyLimiter_one<'frame>(
             operation::FORGET => Ok(limiter.forget_at(tenant, key, now_ms).into()),
             _ => Err(JavaException::Internal(format!("unknown call about a key: {operation}"))),
         }
-    })
-}
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_snapshot<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    now_ms: jlong,
-) -> JByteArray<'frame> {
-    call_with_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        let snapshot = limiter.snapshot_at(call_time(now_ms, limiter.clock()));
-        to_array(env, snapshot, "save")
-    })
-}
+    fn snapshot(env, limiter: Object<KeyLimiter>, now_ms: jlong) -> JByteArray<'frame> {
+        let limiter = limiter.open()?;
+        to_array(env, limiter.snapshot_at(call_time(now_ms, limiter.clock())), "save")
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_save<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    path: JString<'frame>,
-    now_ms: jlong,
-) {
-    call_with_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        let path = path.try_to_string(env)?;
-        let saved = file::save(Path::new(&path), || limiter.snapshot_at(call_time(now_ms, limiter.clock())));
-        saved.map_err(|failed| JavaException::Io(format!("{path}: {failed}")))
-    });
-}
+    fn save(env, limiter: Object<KeyLimiter>, path: JString, now_ms: jlong) {
+        let limiter = limiter.open()?;
+        to_file(env, &path, || limiter.snapshot_at(call_time(now_ms, limiter.clock())))
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_tenants<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    now_ms: jlong,
-) -> jlong {
-    call_lazy_env(&mut env, |_| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+    fn tenants(_, limiter: Object<KeyLimiter>, now_ms: jlong) -> jlong {
+        let limiter = limiter.open()?;
         Ok(to_jlong(limiter.tenants_at(call_time(now_ms, limiter.clock()))))
-    })
-}
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_tenantsLeftOut<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-) -> jlong {
-    call_lazy_env(&mut env, |_| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        Ok(to_jlong(limiter.restored().principals_left_out))
-    })
-}
+    fn tenantsLeftOut(_, limiter: Object<KeyLimiter>) -> jlong {
+        Ok(to_jlong(limiter.open()?.restored().principals_left_out))
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_keysLeftOut<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-) -> jlong {
-    call_lazy_env(&mut env, |_| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        Ok(to_jlong(limiter.restored().keys_left_out))
-    })
-}
+    fn keysLeftOut(_, limiter: Object<KeyLimiter>) -> jlong {
+        Ok(to_jlong(limiter.open()?.restored().keys_left_out))
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_memoryBytes<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    now_ms: jlong,
-) -> jlong {
-    call_lazy_env(&mut env, |_| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+    fn memoryBytes(_, limiter: Object<KeyLimiter>, now_ms: jlong) -> jlong {
+        let limiter = limiter.open()?;
         Ok(to_jlong(limiter.memory_bytes_at(call_time(now_ms, limiter.clock()))))
-    })
-}
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_refusedForRoom<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-) -> jlong {
-    call_lazy_env(&mut env, |_| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
-        Ok(to_jlong(limiter.refused_for_room()))
-    })
+    fn refusedForRoom(_, limiter: Object<KeyLimiter>) -> jlong {
+        Ok(to_jlong(limiter.open()?.refused_for_room()))
+    }
 }

@@ -8,9 +8,14 @@ mod many;
 mod tenant_limits;
 mod tenant_usage;
 
-use super::boundary::{JavaException, with_original_value};
+use super::boundary::{JavaException, JavaResult, with_original_value};
+use super::closable::Closable;
+use super::handles::into_handle;
+use super::snapshot::{copy_of, text_of};
 use crate::ConfigError;
 use crate::time::source::Clock;
+use jni::EnvUnowned;
+use jni::objects::{JByteArray, JString};
 use jni::sys::{jint, jlong};
 use std::io;
 use std::time::Duration;
@@ -39,11 +44,30 @@ fn window(seconds: jlong, nanos: jint) -> Duration {
     u64::try_from(seconds).map_or(Duration::ZERO, |seconds| Duration::new(seconds, nanos as u32))
 }
 
-/// The exception for a restore that failed. `numbers` are those of [`with_original_value`].
-fn not_restored(failed: io::Error, path: Option<&str>, numbers: &[(&str, jlong)]) -> JavaException {
-    match (failed.downcast::<ConfigError>(), path) {
+/// What a new filter or limiter begins with.
+enum Start {
+    Empty,
+    Snapshot(Vec<u8>),
+    File(String),
+}
+
+/// Returns the handle of the object that `make` creates from `snapshot` or from `path`. If both are
+/// null, the object is empty. `numbers` are those of [`with_original_value`].
+fn create<T: Send>(
+    env: &EnvUnowned<'_>,
+    (snapshot, path): (&JByteArray<'_>, &JString<'_>),
+    numbers: &[(&str, jlong)],
+    make: impl FnOnce(&Start) -> io::Result<T>,
+) -> JavaResult<jlong> {
+    let start = match (snapshot.is_null(), path.is_null()) {
+        (false, _) => Start::Snapshot(copy_of(env, snapshot)?),
+        (_, false) => Start::File(text_of(env, path)?),
+        _ => Start::Empty,
+    };
+    let object = make(&start).map_err(|failed| match (failed.downcast::<ConfigError>(), &start) {
         (Ok(error), _) => with_original_value(error, numbers).into(),
-        (Err(failed), Some(path)) => JavaException::Io(format!("{path}: {failed}")),
-        (Err(failed), None) => JavaException::Io(failed.to_string()),
-    }
+        (Err(failed), Start::File(path)) => JavaException::Io(format!("{path}: {failed}")),
+        (Err(failed), _) => JavaException::Io(failed.to_string()),
+    })?;
+    Ok(into_handle(Closable::new(object)))
 }

@@ -2,15 +2,14 @@
 //!
 //! Both give numbers and bytes to `TenantUsages.java`. So no Java code runs within a native call.
 
-use super::{call_time, limiter::CLASS};
+use super::call_time;
 use crate::jni::arrays::write_longs;
-use crate::jni::boundary::{JavaException, call_lazy_env, call_with_env, to_jlong};
-use crate::jni::closable::open_as;
+use crate::jni::boundary::{JavaException, to_jlong, with_env};
+use crate::jni::closable::Object;
 use crate::jni::key::KeyBuffer;
 use crate::{Key, KeyLimiter, TenantUsage};
-use jni::objects::{JByteArray, JClass, JLongArray};
+use jni::objects::{JByteArray, JLongArray};
 use jni::sys::jlong;
-use jni::{Env, EnvUnowned};
 
 /// A tenant begins with one of these kinds. Text and bytes go on with a length of 16 bits.
 const HASH: u8 = 0;
@@ -49,58 +48,33 @@ fn write_tenant(bytes: &mut Vec<u8>, tenant: Option<Key<'_>>) {
     bytes.extend(name);
 }
 
-fn to_array<'frame>(env: &mut Env<'frame>, bytes: &[u8]) -> Result<JByteArray<'frame>, JavaException> {
-    let failed =
-        |_| JavaException::OutOfMemory(format!("the heap has no room for {} bytes of tenants", bytes.len()));
-    env.byte_array_from_slice(bytes).map_err(failed)
-}
+native_methods! {
+    class KeyLimiter;
 
-/// Returns what the tenant has remaining. Also writes its whole usage, unless `words` is null.
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_usage<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    tenant_bytes: JByteArray<'frame>,
-    tenant: jlong,
-    t0: jlong,
-    t1: jlong,
-    t2: jlong,
-    t3: jlong,
-    t4: jlong,
-    now_ms: jlong,
-    words: JLongArray<'frame>,
-) -> jlong {
-    call_lazy_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+    /// Returns what the tenant has remaining. Also writes its whole usage, unless `words` is null.
+    fn usage(
+        env, limiter: Object<KeyLimiter>, tenant_bytes: JByteArray, tenant: jlong, t0: u64, t1: u64, t2: u64,
+        t3: u64, t4: u64, now_ms: jlong, words: JLongArray,
+    ) -> jlong {
+        let limiter = limiter.open()?;
         let mut tenant_buffer = KeyBuffer::new();
         let tenant = tenant_buffer.key(env, &tenant_bytes, tenant, Some([t0, t1, t2, t3, t4]))?;
         let usage = limiter.usage_at(tenant, call_time(now_ms, limiter.clock()));
         if !words.is_null() {
-            // SAFETY: the array has `TenantUsages.WORDS` elements.
+            // SAFETY: `KeyLimiter.usage` has made the array, with `TenantUsages.WORDS` elements.
             unsafe { write_longs(env, &words, 0, &words_of(usage)) };
         }
         Ok(to_jlong(usage.remaining))
-    })
-}
+    }
 
-#[unsafe(no_mangle)]
-extern "system" fn Java_io_tollgate_KeyLimiter_listTenants<'frame>(
-    mut env: EnvUnowned<'frame>,
-    _: JClass<'frame>,
-    handle: jlong,
-    now_ms: jlong,
-) -> JByteArray<'frame> {
-    call_with_env(&mut env, |env| {
-        // SAFETY: 0 or live; see src/jni/boundary.rs.
-        let limiter = unsafe { open_as::<KeyLimiter>(handle, CLASS) }?;
+    fn listTenants(env, limiter: Object<KeyLimiter>, now_ms: jlong) -> JByteArray<'frame> {
+        let limiter = limiter.open()?;
         let mut bytes = Vec::new();
-        let write = |tenant: Option<Key<'_>>, usage| {
+        limiter.for_each_tenant_at(call_time(now_ms, limiter.clock()), |tenant, usage| {
             write_tenant(&mut bytes, tenant);
             bytes.extend(words_of(usage).map(jlong::to_be_bytes).as_flattened());
-        };
-        limiter.for_each_tenant_at(call_time(now_ms, limiter.clock()), write);
-        to_array(env, &bytes)
-    })
+        });
+        let no_room = format!("the heap has no room for {} bytes of tenants", bytes.len());
+        with_env(env, |env| env.byte_array_from_slice(&bytes).map_err(|_| JavaException::OutOfMemory(no_room)))
+    }
 }

@@ -1,7 +1,5 @@
 package io.tollgate;
 
-import java.lang.ref.Reference;
-
 /**
  * Estimates how many entries a dispatcher should read for a consumer, from the average number of
  * messages per entry. Every method can be called by any number of threads at once, and only
@@ -22,7 +20,7 @@ import java.lang.ref.Reference;
  */
 public final class DispatchEstimator extends NativeObject {
     private DispatchEstimator(long handle) {
-        super(handle, DispatchEstimator::free);
+        super(handle);
     }
 
     /**
@@ -61,32 +59,17 @@ public final class DispatchEstimator extends NativeObject {
     public void recordPush(long messages, long entries) {
         ensureNotNegative("messages", messages);
         ensureNotNegative("entries", entries);
-        long handle = openHandle();
-        try {
-            recordPush(handle, messages, entries);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        recordPush(openHandle(), messages, entries);
     }
 
     /** Returns the average number of messages per entry; NaN before the first push. */
     public double average() {
-        long handle = openHandle();
-        try {
-            return average(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return average(openHandle());
     }
 
     /** Returns whether the average decides how much is read. */
     public boolean isPrecise() {
-        long handle = openHandle();
-        try {
-            return isPrecise(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return isPrecise(openHandle());
     }
 
     /**
@@ -100,12 +83,7 @@ public final class DispatchEstimator extends NativeObject {
      */
     public int entriesToRead(long permits, int readBatchSize) {
         ensureNotNegative("read_batch_size", readBatchSize);
-        long handle = openHandle();
-        try {
-            return entriesToRead(handle, permits, readBatchSize);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return entriesToRead(openHandle(), permits, readBatchSize);
     }
 
     /**
@@ -114,12 +92,7 @@ public final class DispatchEstimator extends NativeObject {
      * push.
      */
     public String toJson() {
-        long handle = openHandle();
-        try {
-            return toJson(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return toJson(openHandle());
     }
 
     // Implemented in src/jni/dispatch.rs.
@@ -128,15 +101,13 @@ public final class DispatchEstimator extends NativeObject {
 
     private static native long makeStartingAt(boolean precise, double messagesPerEntry);
 
-    private static native void free(long handle);
+    private native void recordPush(long handle, long messages, long entries);
 
-    private static native void recordPush(long handle, long messages, long entries);
+    private native double average(long handle);
 
-    private static native double average(long handle);
+    private native boolean isPrecise(long handle);
 
-    private static native boolean isPrecise(long handle);
+    private native String toJson(long handle);
 
-    private static native String toJson(long handle);
-
-    private static native int entriesToRead(long handle, long permits, int readBatchSize);
+    private native int entriesToRead(long handle, long permits, int readBatchSize);
 }

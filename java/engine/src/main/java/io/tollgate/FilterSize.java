@@ -1,7 +1,7 @@
 package io.tollgate;
 
 /**
- * The calculated size of one principal's filter, once it has outgrown the exact set of 64 keys.
+ * The calculated size of one principal's filter, which takes the keys beyond its first 64.
  *
  * @param layerPids keys for which one layer has room
  * @param layerBits size of one layer in bits

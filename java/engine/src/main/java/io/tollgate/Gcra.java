@@ -1,7 +1,5 @@
 package io.tollgate;
 
-import java.lang.ref.Reference;
-
 /**
  * A strict token bucket, with a quota's arithmetic. A charge takes one token, or is refused and
  * gets the time until the next token. Every method can be called by any number of threads at once,
@@ -15,7 +13,7 @@ import java.lang.ref.Reference;
  */
 public final class Gcra extends NativeObject {
     private Gcra(long handle) {
-        super(handle, Gcra::free);
+        super(handle);
     }
 
     /**
@@ -44,32 +42,20 @@ public final class Gcra extends NativeObject {
      */
     public long charge(long nowMs) {
         ensureNotNegative("nowMs", nowMs);
-        long handle = openHandle();
-        try {
-            return charge(handle, nowMs);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return charge(openHandle(), nowMs);
     }
 
     /** Returns the tokens now, with fractions: from 0 to the capacity. Changes nothing. */
     public double tokens(long nowMs) {
         ensureNotNegative("nowMs", nowMs);
-        long handle = openHandle();
-        try {
-            return tokens(handle, nowMs);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return tokens(openHandle(), nowMs);
     }
 
     // Implemented in src/jni/gcra.rs.
 
     private static native long make(double perHour, double capacity, long nowMs, boolean isEventTime);
 
-    private static native void free(long handle);
+    private native long charge(long handle, long nowMs);
 
-    private static native long charge(long handle, long nowMs);
-
-    private static native double tokens(long handle, long nowMs);
+    private native double tokens(long handle, long nowMs);
 }

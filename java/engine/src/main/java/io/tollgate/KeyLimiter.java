@@ -3,7 +3,6 @@ package io.tollgate;
 import static io.tollgate.KeyBytes.word;
 
 import java.io.IOException;
-import java.lang.ref.Reference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -44,7 +43,7 @@ public final class KeyLimiter extends NativeObject {
     private final InstantSource clock;
 
     private KeyLimiter(long handle, InstantSource clock) {
-        super(handle, KeyLimiter::free);
+        super(handle);
         this.clock = clock;
     }
 
@@ -165,21 +164,16 @@ public final class KeyLimiter extends NativeObject {
 
     /** Inserts the keys, fills {@code packed}, and returns whether any key was refused. */
     private boolean many(byte[] tenantBytes, long tenant, ManyKeys keys, long[] packed) {
-        long handle = openHandle();
-        try {
-            return many(
-                    handle,
-                    tenantBytes,
-                    tenant,
-                    keys.bytes(),
-                    keys.byteCount(),
-                    keys.numbers(),
-                    keys.count(),
-                    ClockReading.of(clock),
-                    packed);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return many(
+                openHandle(),
+                tenantBytes,
+                tenant,
+                keys.bytes(),
+                keys.byteCount(),
+                keys.numbers(),
+                keys.count(),
+                ClockReading.of(clock),
+                packed);
     }
 
     /**
@@ -302,29 +296,24 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private long one(int operation, byte[] tenantBytes, long tenant, byte[] keyBytes, long key) {
-        long handle = openHandle();
-        try {
-            return one(
-                    handle,
-                    operation,
-                    tenantBytes,
-                    tenant,
-                    word(tenantBytes, 0),
-                    word(tenantBytes, 1),
-                    word(tenantBytes, 2),
-                    word(tenantBytes, 3),
-                    word(tenantBytes, 4),
-                    keyBytes,
-                    key,
-                    word(keyBytes, 0),
-                    word(keyBytes, 1),
-                    word(keyBytes, 2),
-                    word(keyBytes, 3),
-                    word(keyBytes, 4),
-                    ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return one(
+                openHandle(),
+                operation,
+                tenantBytes,
+                tenant,
+                word(tenantBytes, 0),
+                word(tenantBytes, 1),
+                word(tenantBytes, 2),
+                word(tenantBytes, 3),
+                word(tenantBytes, 4),
+                keyBytes,
+                key,
+                word(keyBytes, 0),
+                word(keyBytes, 1),
+                word(keyBytes, 2),
+                word(keyBytes, 3),
+                word(keyBytes, 4),
+                ClockReading.of(clock));
     }
 
     /** Returns whether a key is active. This admits, charges and renews nothing. */
@@ -480,22 +469,17 @@ public final class KeyLimiter extends NativeObject {
 
     /** Returns what the tenant has remaining, and fills {@code words} unless that is null. */
     private long usage(byte[] tenantBytes, long tenant, long[] words) {
-        long handle = openHandle();
-        try {
-            return usage(
-                    handle,
-                    tenantBytes,
-                    tenant,
-                    word(tenantBytes, 0),
-                    word(tenantBytes, 1),
-                    word(tenantBytes, 2),
-                    word(tenantBytes, 3),
-                    word(tenantBytes, 4),
-                    ClockReading.of(clock),
-                    words);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return usage(
+                openHandle(),
+                tenantBytes,
+                tenant,
+                word(tenantBytes, 0),
+                word(tenantBytes, 1),
+                word(tenantBytes, 2),
+                word(tenantBytes, 3),
+                word(tenantBytes, 4),
+                ClockReading.of(clock),
+                words);
     }
 
     /**
@@ -510,12 +494,7 @@ public final class KeyLimiter extends NativeObject {
      */
     public void forEachTenant(BiConsumer<Object, Usage> visit) {
         Objects.requireNonNull(visit, "visit");
-        long handle = openHandle();
-        try {
-            TenantUsages.forEach(listTenants(handle, ClockReading.of(clock)), visit);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        TenantUsages.forEach(listTenants(openHandle(), ClockReading.of(clock)), visit);
     }
 
     /**
@@ -633,13 +612,8 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private void change(byte[] tenantBytes, long tenant, TenantChange to) {
-        long handle = openHandle();
-        try {
-            long nowMs = ClockReading.of(clock);
-            change(handle, tenantBytes, tenant, to.kind(), to.keys(), to.perHour(), to.burst(), nowMs);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        long nowMs = ClockReading.of(clock);
+        change(openHandle(), tenantBytes, tenant, to.kind(), to.keys(), to.perHour(), to.burst(), nowMs);
     }
 
     /**
@@ -652,12 +626,7 @@ public final class KeyLimiter extends NativeObject {
      * @throws IllegalArgumentException if the limit is negative
      */
     public void setDefaultKeyLimit(long keys) {
-        long handle = openHandle();
-        try {
-            setDefaultKeyLimit(handle, keys, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        setDefaultKeyLimit(openHandle(), keys, ClockReading.of(clock));
     }
 
     /**
@@ -680,12 +649,7 @@ public final class KeyLimiter extends NativeObject {
     }
 
     private void changeDefaultQuota(boolean hasQuota, double perHour, double burst) {
-        long handle = openHandle();
-        try {
-            setDefaultQuota(handle, hasQuota, perHour, burst, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        setDefaultQuota(openHandle(), hasQuota, perHour, burst, ClockReading.of(clock));
     }
 
     /**
@@ -696,12 +660,7 @@ public final class KeyLimiter extends NativeObject {
      *     stays usable
      */
     public byte[] snapshot() {
-        long handle = openHandle();
-        try {
-            return snapshot(handle, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return snapshot(openHandle(), ClockReading.of(clock));
     }
 
     /**
@@ -713,13 +672,9 @@ public final class KeyLimiter extends NativeObject {
      */
     public void save(Path file) throws IOException {
         long handle = openHandle();
-        try {
-            String path = file.toFile().getPath();
-            long nowMs = ClockReading.of(clock);
-            BlockingCall.run(() -> save(handle, path, nowMs));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        String path = file.toFile().getPath();
+        long nowMs = ClockReading.of(clock);
+        BlockingCall.run(() -> save(handle, path, nowMs));
     }
 
     /**
@@ -729,22 +684,12 @@ public final class KeyLimiter extends NativeObject {
      * tenants have expired, that takes about 0.1 s, or 0.9 s if 200 threads have used the library.
      */
     public long tenants() {
-        long handle = openHandle();
-        try {
-            return tenants(handle, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return tenants(openHandle(), ClockReading.of(clock));
     }
 
     /** Returns how many tenants found no room in the restore that created this limiter, or 0. */
     public long tenantsLeftOut() {
-        long handle = openHandle();
-        try {
-            return tenantsLeftOut(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return tenantsLeftOut(openHandle());
     }
 
     /**
@@ -752,12 +697,7 @@ public final class KeyLimiter extends NativeObject {
      * They are new again. The count includes the keys of {@link #tenantsLeftOut}.
      */
     public long keysLeftOut() {
-        long handle = openHandle();
-        try {
-            return keysLeftOut(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return keysLeftOut(openHandle());
     }
 
     /**
@@ -766,12 +706,7 @@ public final class KeyLimiter extends NativeObject {
      * <p>This call can be slow, because it first does the cleanup of {@link #tenants}.
      */
     public long memoryBytes() {
-        long handle = openHandle();
-        try {
-            return memoryBytes(handle, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return memoryBytes(openHandle(), ClockReading.of(clock));
     }
 
     /**
@@ -779,19 +714,7 @@ public final class KeyLimiter extends NativeObject {
      * Reason#MEMORY}.
      */
     public long refusedForRoom() {
-        long handle = openHandle();
-        try {
-            return refusedForRoom(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
-    }
-
-    /** Frees the native memory as soon as no call is under way. Closing twice does nothing. */
-    @Override
-    public void close() {
-        super.close();
-        closeNative(KeyLimiter::close);
+        return refusedForRoom(openHandle());
     }
 
     /** Why a new key was refused. */
@@ -1077,11 +1000,10 @@ public final class KeyLimiter extends NativeObject {
             long nowMs,
             boolean isEventTime);
 
-    private static native void free(long handle);
+    @Override
+    native void release(long handle);
 
-    private static native void close(long handle);
-
-    private static native long one(
+    private native long one(
             long handle,
             int operation,
             byte[] tenantBytes,
@@ -1100,7 +1022,7 @@ public final class KeyLimiter extends NativeObject {
             long k4,
             long nowMs);
 
-    private static native boolean many(
+    private native boolean many(
             long handle,
             byte[] tenantBytes,
             long tenant,
@@ -1111,7 +1033,7 @@ public final class KeyLimiter extends NativeObject {
             long nowMs,
             long[] answers);
 
-    private static native long usage(
+    private native long usage(
             long handle,
             byte[] tenantBytes,
             long tenant,
@@ -1123,9 +1045,9 @@ public final class KeyLimiter extends NativeObject {
             long nowMs,
             long[] words);
 
-    private static native byte[] listTenants(long handle, long nowMs);
+    private native byte[] listTenants(long handle, long nowMs);
 
-    private static native void change(
+    private native void change(
             long handle,
             byte[] tenantBytes,
             long tenant,
@@ -1135,21 +1057,21 @@ public final class KeyLimiter extends NativeObject {
             double burst,
             long nowMs);
 
-    private static native void setDefaultKeyLimit(long handle, long keys, long nowMs);
+    private native void setDefaultKeyLimit(long handle, long keys, long nowMs);
 
-    private static native void setDefaultQuota(long handle, boolean hasQuota, double perHour, double burst, long nowMs);
+    private native void setDefaultQuota(long handle, boolean hasQuota, double perHour, double burst, long nowMs);
 
-    private static native byte[] snapshot(long handle, long nowMs);
+    private native byte[] snapshot(long handle, long nowMs);
 
-    private static native void save(long handle, String path, long nowMs) throws IOException;
+    private native void save(long handle, String path, long nowMs) throws IOException;
 
-    private static native long tenants(long handle, long nowMs);
+    private native long tenants(long handle, long nowMs);
 
-    private static native long tenantsLeftOut(long handle);
+    private native long tenantsLeftOut(long handle);
 
-    private static native long keysLeftOut(long handle);
+    private native long keysLeftOut(long handle);
 
-    private static native long memoryBytes(long handle, long nowMs);
+    private native long memoryBytes(long handle, long nowMs);
 
-    private static native long refusedForRoom(long handle);
+    private native long refusedForRoom(long handle);
 }

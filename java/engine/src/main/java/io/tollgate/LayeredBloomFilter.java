@@ -3,7 +3,6 @@ package io.tollgate;
 import static io.tollgate.KeyBytes.word;
 
 import java.io.IOException;
-import java.lang.ref.Reference;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -37,7 +36,7 @@ public final class LayeredBloomFilter extends NativeObject {
     private final InstantSource clock;
 
     private LayeredBloomFilter(long handle, InstantSource clock) {
-        super(handle, LayeredBloomFilter::free);
+        super(handle);
         this.clock = clock;
     }
 
@@ -98,22 +97,17 @@ public final class LayeredBloomFilter extends NativeObject {
     }
 
     private boolean one(Operation operation, byte[] bytes, long number) {
-        long handle = openHandle();
-        try {
-            return one(
-                    handle,
-                    operation == Operation.INSERT,
-                    bytes,
-                    number,
-                    word(bytes, 0),
-                    word(bytes, 1),
-                    word(bytes, 2),
-                    word(bytes, 3),
-                    word(bytes, 4),
-                    ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return one(
+                openHandle(),
+                operation == Operation.INSERT,
+                bytes,
+                number,
+                word(bytes, 0),
+                word(bytes, 1),
+                word(bytes, 2),
+                word(bytes, 3),
+                word(bytes, 4),
+                ClockReading.of(clock));
     }
 
     /**
@@ -153,22 +147,17 @@ public final class LayeredBloomFilter extends NativeObject {
     }
 
     private boolean[] many(Operation operation, ManyKeys keys) {
-        long handle = openHandle();
-        try {
-            boolean[] answers = new boolean[keys.count()];
-            many(
-                    handle,
-                    operation == Operation.INSERT,
-                    keys.bytes(),
-                    keys.byteCount(),
-                    keys.numbers(),
-                    keys.count(),
-                    ClockReading.of(clock),
-                    answers);
-            return answers;
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        boolean[] answers = new boolean[keys.count()];
+        insertOrFindMany(
+                openHandle(),
+                operation == Operation.INSERT,
+                keys.bytes(),
+                keys.byteCount(),
+                keys.numbers(),
+                keys.count(),
+                ClockReading.of(clock),
+                answers);
+        return answers;
     }
 
     /**
@@ -179,12 +168,7 @@ public final class LayeredBloomFilter extends NativeObject {
      *     stays usable
      */
     public byte[] snapshot() {
-        long handle = openHandle();
-        try {
-            return snapshot(handle, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return snapshot(openHandle(), ClockReading.of(clock));
     }
 
     /**
@@ -196,13 +180,9 @@ public final class LayeredBloomFilter extends NativeObject {
      */
     public void save(Path file) throws IOException {
         long handle = openHandle();
-        try {
-            String path = file.toFile().getPath();
-            long nowMs = ClockReading.of(clock);
-            BlockingCall.run(() -> save(handle, path, nowMs));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        String path = file.toFile().getPath();
+        long nowMs = ClockReading.of(clock);
+        BlockingCall.run(() -> save(handle, path, nowMs));
     }
 
     /**
@@ -210,22 +190,12 @@ public final class LayeredBloomFilter extends NativeObject {
      * too low, by up to their rate.
      */
     public long estimatedKeys() {
-        long handle = openHandle();
-        try {
-            return estimatedKeys(handle, ClockReading.of(clock));
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return estimatedKeys(openHandle(), ClockReading.of(clock));
     }
 
     /** Returns the bytes that the filter holds now, outside the heap. */
     public long memoryBytes() {
-        long handle = openHandle();
-        try {
-            return memoryBytes(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return memoryBytes(openHandle());
     }
 
     /**
@@ -233,19 +203,7 @@ public final class LayeredBloomFilter extends NativeObject {
      * is 0, the filter has had no false negative. The count goes on after a restore.
      */
     public long lostKeys() {
-        long handle = openHandle();
-        try {
-            return lostKeys(handle);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
-    }
-
-    /** Frees the native memory as soon as no call is under way. Closing twice does nothing. */
-    @Override
-    public void close() {
-        super.close();
-        closeNative(LayeredBloomFilter::close);
+        return lostKeys(openHandle());
     }
 
     private enum Operation {
@@ -305,17 +263,7 @@ public final class LayeredBloomFilter extends NativeObject {
          * @throws TollgateNativeException if the native library cannot be used
          */
         public LayeredBloomFilter build() {
-            NativeLibrary.load(null);
-            long handle = make(
-                    expectedKeys,
-                    window.getSeconds(),
-                    window.getNano(),
-                    falsePositiveRate,
-                    hasMaxMemory,
-                    maxMemoryBytes,
-                    ClockReading.of(clock),
-                    clockKind.isEventTime());
-            return new LayeredBloomFilter(handle, clock);
+            return create(null, null);
         }
 
         /**
@@ -329,7 +277,7 @@ public final class LayeredBloomFilter extends NativeObject {
          *     system has no memory for the filter
          */
         public LayeredBloomFilter restore(byte[] snapshot) throws IOException {
-            return restoreFrom(Objects.requireNonNull(snapshot, "snapshot"), null);
+            return create(Objects.requireNonNull(snapshot, "snapshot"), null);
         }
 
         /**
@@ -339,12 +287,13 @@ public final class LayeredBloomFilter extends NativeObject {
          * @throws IOException names the file and says why. The file stays as it is
          */
         public LayeredBloomFilter restoreFile(Path file) throws IOException {
-            return restoreFrom(null, file.toFile().getPath());
+            return create(null, file.toFile().getPath());
         }
 
-        private LayeredBloomFilter restoreFrom(byte[] snapshot, String path) throws IOException {
+        /** With a snapshot or a path, the library may throw an IOException. */
+        private LayeredBloomFilter create(byte[] snapshot, String path) {
             NativeLibrary.load(null);
-            long handle = LayeredBloomFilter.restore(
+            long handle = make(
                     expectedKeys,
                     window.getSeconds(),
                     window.getNano(),
@@ -369,27 +318,15 @@ public final class LayeredBloomFilter extends NativeObject {
             double falsePositiveRate,
             boolean hasMaxMemory,
             long maxMemoryBytes,
-            long nowMs,
-            boolean isEventTime);
-
-    private static native long restore(
-            long expectedKeys,
-            long windowSeconds,
-            int windowNanos,
-            double falsePositiveRate,
-            boolean hasMaxMemory,
-            long maxMemoryBytes,
             byte[] snapshot,
             String path,
             long nowMs,
-            boolean isEventTime)
-            throws IOException;
+            boolean isEventTime);
 
-    private static native void free(long handle);
+    @Override
+    native void release(long handle);
 
-    private static native void close(long handle);
-
-    private static native boolean one(
+    private native boolean one(
             long handle,
             boolean inserts,
             byte[] keyBytes,
@@ -401,7 +338,7 @@ public final class LayeredBloomFilter extends NativeObject {
             long k4,
             long nowMs);
 
-    private static native void many(
+    private native void insertOrFindMany(
             long handle,
             boolean inserts,
             byte[] keyBytes,
@@ -411,13 +348,13 @@ public final class LayeredBloomFilter extends NativeObject {
             long nowMs,
             boolean[] answers);
 
-    private static native byte[] snapshot(long handle, long nowMs);
+    private native byte[] snapshot(long handle, long nowMs);
 
-    private static native void save(long handle, String path, long nowMs) throws IOException;
+    private native void save(long handle, String path, long nowMs) throws IOException;
 
-    private static native long estimatedKeys(long handle, long nowMs);
+    private native long estimatedKeys(long handle, long nowMs);
 
-    private static native long memoryBytes(long handle);
+    private native long memoryBytes(long handle);
 
-    private static native long lostKeys(long handle);
+    private native long lostKeys(long handle);
 }

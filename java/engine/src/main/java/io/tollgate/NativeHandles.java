@@ -4,7 +4,6 @@ import java.lang.ref.PhantomReference;
 import java.lang.ref.ReferenceQueue;
 import java.util.Arrays;
 import java.util.BitSet;
-import java.util.function.LongConsumer;
 
 /**
  * The table of native addresses, each with the one Java object that owns it. Not API.
@@ -51,13 +50,11 @@ final class NativeHandles {
     private static final class Entry extends PhantomReference<NativeObject> {
         private final int slot;
         private final long handle;
-        private final LongConsumer free;
 
-        Entry(NativeObject owner, int slot, long handle, LongConsumer free) {
+        Entry(NativeObject owner, int slot, long handle) {
             super(owner, UNREACHABLE);
             this.slot = slot;
             this.handle = handle;
-            this.free = free;
         }
     }
 
@@ -65,17 +62,17 @@ final class NativeHandles {
     static void freeUnreachable() {
         while (UNREACHABLE.poll() instanceof Entry entry) {
             remove(entry.slot);
-            entry.free.accept(entry.handle);
+            free(entry.handle);
         }
     }
 
     /** Adds an address, and returns its slot. If this throws, the caller must free the address. */
-    static synchronized int add(NativeObject owner, long handle, LongConsumer free) {
+    static synchronized int add(NativeObject owner, long handle) {
         int slot = TAKEN.nextClearBit(firstFree);
         if (slot == entries.length) {
             entries = Arrays.copyOf(entries, 2 * slot);
         }
-        Entry entry = new Entry(owner, slot, handle, free);
+        Entry entry = new Entry(owner, slot, handle);
         TAKEN.set(slot);
         entries[slot] = entry;
         firstFree = slot + 1;
@@ -104,6 +101,9 @@ final class NativeHandles {
         Entry entry = slot >= 0 && slot < table.length ? table[slot] : null;
         return entry != null && entry.refersTo(object) ? entry.handle : NONE;
     }
+
+    /** Frees the native object at an address. Nobody may use the address again. */
+    static native void free(long handle);
 
     /** Returns the number of slots in use, for tests. */
     static synchronized int size() {

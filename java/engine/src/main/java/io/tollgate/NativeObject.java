@@ -1,14 +1,11 @@
 package io.tollgate;
 
-import java.lang.ref.Reference;
-import java.util.function.LongConsumer;
-
 /**
  * Owns an object of the native library, and frees its memory. Not API.
  *
- * <p>The memory is freed only after this Java object is unreachable. So a method gets the object's
- * address from {@link #openHandle}, and calls {@link Reference#reachabilityFence} after the native
- * call. Then no call can use freed memory. Only {@link #close} writes to shared memory.
+ * <p>Pass the result of {@link #openHandle} only to a native <em>instance</em> method of this
+ * object. src/jni/handles.rs says why that keeps the address valid. Only {@link #close} writes to
+ * shared memory.
  *
  * <p>No field holds the address, because serializers copy fields: see {@link NativeHandles}.
  */
@@ -18,17 +15,16 @@ abstract class NativeObject implements AutoCloseable {
 
     private volatile boolean closed;
 
-    /** @param free frees the memory behind the handle; must not hold a reference to this object */
-    NativeObject(long handle, LongConsumer free) {
+    NativeObject(long handle) {
         if (handle == 0) {
             // The library could not throw its own exception, perhaps because the heap is full.
             throw new TollgateNativeException("the native library could not create the object");
         }
         try {
             NativeHandles.freeUnreachable();
-            slot = NativeHandles.add(this, handle, free);
+            slot = NativeHandles.add(this, handle);
         } catch (Throwable failure) {
-            free.accept(handle);
+            NativeHandles.free(handle);
             throw failure;
         }
     }
@@ -37,22 +33,15 @@ abstract class NativeObject implements AutoCloseable {
     @Override
     public void close() {
         closed = true;
-    }
-
-    /**
-     * Calls the native method {@code close} with this object's address. Does nothing for a copy,
-     * because that must not close the original.
-     */
-    final void closeNative(LongConsumer close) {
         long handle = NativeHandles.find(slot, this);
-        try {
-            if (handle != NativeHandles.NONE) {
-                close.accept(handle);
-            }
-        } finally {
-            Reference.reachabilityFence(this);
+        // A copy must not close the original.
+        if (handle != NativeHandles.NONE) {
+            release(handle);
         }
     }
+
+    /** Frees a large object's memory once no call is under way. The handle stays valid. */
+    void release(long handle) {}
 
     /**
      * Returns the address of the native object.

@@ -1,7 +1,5 @@
 package io.tollgate;
 
-import java.lang.ref.Reference;
-
 /**
  * A token bucket for amounts, which can go below zero: the permissive and the strict quota of
  * KIP-599. Every method can be called by any number of threads at once, takes no lock, and
@@ -19,7 +17,7 @@ import java.lang.ref.Reference;
  */
 public final class TokenBucket extends NativeObject {
     private TokenBucket(long handle) {
-        super(handle, TokenBucket::free);
+        super(handle);
     }
 
     /**
@@ -49,12 +47,7 @@ public final class TokenBucket extends NativeObject {
      */
     public long charge(double amount, long nowMs) {
         ensureNotNegative("nowMs", nowMs);
-        long handle = openHandle();
-        try {
-            return charge(handle, amount, nowMs);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return charge(openHandle(), amount, nowMs);
     }
 
     /**
@@ -66,34 +59,22 @@ public final class TokenBucket extends NativeObject {
      */
     public long chargeStrict(double amount, long nowMs) {
         ensureNotNegative("nowMs", nowMs);
-        long handle = openHandle();
-        try {
-            return chargeStrict(handle, amount, nowMs);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return chargeStrict(openHandle(), amount, nowMs);
     }
 
     /** Returns the tokens now: at most the capacity, and possibly below 0. Changes nothing. */
     public double tokens(long nowMs) {
         ensureNotNegative("nowMs", nowMs);
-        long handle = openHandle();
-        try {
-            return tokens(handle, nowMs);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return tokens(openHandle(), nowMs);
     }
 
     // Implemented in src/jni/token_bucket.rs.
 
     private static native long make(double perSecond, double capacity, long nowMs, boolean isEventTime);
 
-    private static native void free(long handle);
+    private native long charge(long handle, double amount, long nowMs);
 
-    private static native long charge(long handle, double amount, long nowMs);
+    private native long chargeStrict(long handle, double amount, long nowMs);
 
-    private static native long chargeStrict(long handle, double amount, long nowMs);
-
-    private static native double tokens(long handle, long nowMs);
+    private native double tokens(long handle, long nowMs);
 }

@@ -94,7 +94,7 @@ public final class TollgateConfig {
     record Native(long handle) implements AutoCloseable {
         @Override
         public void close() {
-            NativeEngine.freeConfig(handle);
+            NativeHandles.free(handle);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.tollgate;
 
-import java.lang.ref.Reference;
 import java.util.Objects;
 
 /**
@@ -37,7 +36,7 @@ public final class WindowedRate extends NativeObject {
     }
 
     private WindowedRate(long handle) {
-        super(handle, WindowedRate::free);
+        super(handle);
     }
 
     /**
@@ -68,34 +67,19 @@ public final class WindowedRate extends NativeObject {
     public void record(long amount, long nowMs) {
         ensureNotNegative("nowMs", nowMs);
         ensureNotNegative("amount", amount);
-        long handle = openHandle();
-        try {
-            record(handle, amount, nowMs);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        record(openHandle(), amount, nowMs);
     }
 
     /** Returns the events per second, over {@link #windowMs}. Changes nothing. */
     public double perSecond(long nowMs) {
         ensureNotNegative("nowMs", nowMs);
-        long handle = openHandle();
-        try {
-            return perSecond(handle, nowMs);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return perSecond(openHandle(), nowMs);
     }
 
     /** Returns the time over which {@link #perSecond} measures, in milliseconds, at least 1. */
     public long windowMs(long nowMs) {
         ensureNotNegative("nowMs", nowMs);
-        long handle = openHandle();
-        try {
-            return windowMs(handle, nowMs);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return windowMs(openHandle(), nowMs);
     }
 
     /**
@@ -108,25 +92,18 @@ public final class WindowedRate extends NativeObject {
      */
     public long throttleMs(double perSecondLimit, long nowMs) {
         ensureNotNegative("nowMs", nowMs);
-        long handle = openHandle();
-        try {
-            return throttleMs(handle, perSecondLimit, nowMs);
-        } finally {
-            Reference.reachabilityFence(this);
-        }
+        return throttleMs(openHandle(), perSecondLimit, nowMs);
     }
 
     // Implemented in src/jni/windowed_rate.rs.
 
     private static native long make(int policy, int samples, long sampleMs, boolean isEventTime);
 
-    private static native void free(long handle);
+    private native void record(long handle, long amount, long nowMs);
 
-    private static native void record(long handle, long amount, long nowMs);
+    private native double perSecond(long handle, long nowMs);
 
-    private static native double perSecond(long handle, long nowMs);
+    private native long windowMs(long handle, long nowMs);
 
-    private static native long windowMs(long handle, long nowMs);
-
-    private static native long throttleMs(long handle, double perSecondLimit, long nowMs);
+    private native long throttleMs(long handle, double perSecondLimit, long nowMs);
 }

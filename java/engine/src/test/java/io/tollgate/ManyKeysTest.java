@@ -103,7 +103,7 @@ class ManyKeysTest {
         assertEquals(1, gate.sweep(3 * HOUR));
         gate.trackMany(alice, keys, 3 * HOUR, decisions);
         assertArrayEquals(new long[] {Decision.ADMITTED, Decision.ADMITTED}, decisions);
-        NativeEngine.trackMany(0, alice, alice.handle(), keys, 0, 2, 0, decisions);
+        gate.trackMany(0, alice, alice.handle(), false, 0, keys, 0, 2, 0, decisions);
         assertArrayEquals(new long[] {Decision.FAULT, Decision.FAULT}, decisions);
         gate.close();
         assertThrows(IllegalStateException.class, () -> gate.trackMany(alice, keys, 0, decisions));

@@ -187,10 +187,12 @@ class TollgateTest {
             assertArrayEquals(new String[] {"alice"}, gate.principals());
             assertEquals(0, gate.sweep(HOUR / 4));
             assertTrue(gate.stats(alice, HOUR / 4).bytes() > 0);
+            assertTrue(gate.hasPlace(alice));
             assertEquals(1, gate.sweep(3 * HOUR));
             assertEquals(Decision.NEW, Decision.kind(gate.touch(alice, 1, 3 * HOUR)));
             assertFalse(gate.contains(alice, 1, 3 * HOUR));
             assertEquals(0, gate.stats(alice, 3 * HOUR).bytes());
+            assertFalse(gate.hasPlace(alice));
             assertEquals(0, gate.stats(alice, 3 * HOUR).admitted());
             assertEquals(0, gate.principals().length);
             assertEquals(Decision.ADMITTED, Decision.kind(gate.track(alice, 1, 3 * HOUR)));
@@ -546,29 +548,29 @@ class TollgateTest {
         try (Tollgate loaded = unlimited()) {
             assertEquals(0, loaded.totals(0).principals());
             Principal alice = loaded.intern("alice", 0);
-            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.track(0, alice, 1, 2, 3)));
-            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.trackFrom(0, alice, 1, 2, 3, 4)));
-            assertEquals(NativeEngine.FAULT, NativeEngine.waitMsFrom(0, alice, 1, 2, 3, 4));
-            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.touch(0, alice, 1, 2, 3)));
-            assertEquals(Decision.FAULT, Decision.kind(NativeEngine.remember(0, alice, 1, 2, 3)));
-            assertFalse(NativeEngine.contains(0, alice, 1, 2, 3));
-            NativeEngine.free(0);
+            assertEquals(Decision.FAULT, Decision.kind(loaded.track(0, alice, 1, 2, 3)));
+            assertEquals(Decision.FAULT, Decision.kind(loaded.trackFrom(0, alice, 1, 2, 3, 4)));
+            assertEquals(NativeEngine.FAULT, loaded.waitMs(0, alice, 1, true, 2, 3, 4));
+            assertEquals(Decision.FAULT, Decision.kind(loaded.touch(0, alice, 1, 2, 3)));
+            assertEquals(Decision.FAULT, Decision.kind(loaded.remember(0, alice, 1, 2, 3)));
+            assertFalse(loaded.contains(0, alice, 1, 2, 3));
+            NativeHandles.free(0);
             List<Runnable> others = List.of(
-                    () -> NativeEngine.intern(0, new byte[0], 0, 0, 0, 0, 0, 0, 0),
-                    () -> NativeEngine.setQuota(0, new byte[1], 1, 1, 1, 0),
-                    () -> NativeEngine.setUnlimited(0, new byte[1], 1, 0),
-                    () -> NativeEngine.clearQuota(0, new byte[1], 1, 0),
-                    () -> NativeEngine.setDefaultQuota(0, 1, 1, 0),
-                    () -> NativeEngine.clearDefaultQuota(0, 0),
-                    () -> NativeEngine.sweep(0, 0),
-                    () -> NativeEngine.stats(0, alice, 1, 0, new long[8], new double[5]),
-                    () -> NativeEngine.totals(0, 0, new long[13], new double[5]),
-                    () -> NativeEngine.principals(0),
-                    () -> NativeEngine.sources(0, alice, 1, 0, new long[64], new double[64]),
+                    () -> loaded.intern(0, new byte[0], 0, 0, 0, 0, 0, 0, 0),
+                    () -> loaded.setQuota(0, new byte[1], 1, true, 1, 1, 0),
+                    () -> loaded.hasPlace(0, alice, 1),
+                    () -> loaded.clearQuota(0, new byte[1], 1, 0),
+                    () -> loaded.setDefaultQuota(0, true, 1, 1, 0),
+                    () -> loaded.setDefaultQuota(0, false, 0, 0, 0),
+                    () -> loaded.sweep(0, 0),
+                    () -> loaded.stats(0, alice, 1, 0, new long[8], new double[5]),
+                    () -> loaded.totals(0, 0, new long[13], new double[5]),
+                    () -> loaded.principals(0),
+                    () -> loaded.sources(0, alice, 1, 0, new long[64], new double[64]),
                     () -> NativeEngine.create(0),
-                    () -> NativeEngine.keyOf(0, new byte[1], 1, 0, 0, 0, 0, 0),
-                    () -> NativeEngine.snapshot(0, 0),
-                    () -> NativeEngine.keyLimit(0, alice, 1));
+                    () -> loaded.keyOf(0, new byte[1], 1, 0, 0, 0, 0, 0),
+                    () -> loaded.snapshot(0, 0),
+                    () -> loaded.keyLimit(0, alice, 1));
             for (Runnable call : others) {
                 assertEquals(
                         "a native object's handle is 0",

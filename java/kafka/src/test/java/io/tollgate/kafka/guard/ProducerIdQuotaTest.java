@@ -55,7 +55,7 @@ class ProducerIdQuotaTest extends QuotaRig {
      */
     private void breakEngine() throws ReflectiveOperationException {
         engine.close();
-        Field closed = engine.getClass().getSuperclass().getDeclaredField("closed");
+        Field closed = Class.forName("io.tollgate.NativeObject").getDeclaredField("closed");
         closed.setAccessible(true);
         closed.set(engine, false);
     }
