@@ -57,11 +57,16 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
     private final Tollgate engine;
     private final LongSupplier clock;
     private final long layerPeriodMs;
-    private final ConcurrentHashMap<Name, Principal> owners = new ConcurrentHashMap<>();
+    /** The engine's principals, each under its {@link #ownerKey}. */
+    private final ConcurrentHashMap<Object, Principal> owners = new ConcurrentHashMap<>();
+
     private final AtomicLong nextSweep;
 
     /** The owner of the IDs of all principals for which the engine has no room. */
     private final Principal others;
+
+    /** Set before {@link #others} gets its first ID. Until then, a new ID needs no look there. */
+    private volatile boolean hasOthers;
 
     /**
      * @param falsePositiveRate the share of new IDs that may be reported as seen
@@ -106,20 +111,33 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
     public boolean track(KafkaPrincipal principal, int producerIdRate, long pid) {
         long now = clock.getAsLong();
         sweepIfDue(now);
-        Name name = new Name(principal);
-        Principal kept = owners.get(name);
-        Principal owner = kept != null ? kept : intern(name, now);
+        Principal kept = owners.get(ownerKey(principal));
+        Principal owner = kept != null ? kept : intern(new Name(principal), now);
         long decision = engine.track(owner, pid, now);
         if (Decision.isThrottled(decision)) {
             // The engine has no quota, so it has no room for this principal.
-            owners.remove(name);
-            return !Decision.isAdmitted(engine.track(others, keyAmongOthers(owner, pid), now));
+            owners.remove(ownerKey(principal));
+            return trackAmongOthers(owner, pid, now);
         }
         if (kept == null) {
-            owners.put(name, owner);
+            owners.put(ownerKey(principal), owner);
         }
         // The principal may have brought the ID before it got a place.
-        return !Decision.isAdmitted(decision) || engine.contains(others, keyAmongOthers(owner, pid), now);
+        return !Decision.isAdmitted(decision) || hasOthers && engine.contains(others, keyAmongOthers(owner, pid), now);
+    }
+
+    /** Returns a principal's identity. For the usual type, that is its name, which is found fastest. */
+    private static Object ownerKey(KafkaPrincipal principal) {
+        return KafkaPrincipal.USER_TYPE.equals(principal.getPrincipalType())
+                ? principal.getName()
+                : new Name(principal);
+    }
+
+    private boolean trackAmongOthers(Principal owner, long pid, long now) {
+        if (!hasOthers) {
+            hasOthers = true;
+        }
+        return !Decision.isAdmitted(engine.track(others, keyAmongOthers(owner, pid), now));
     }
 
     private static long keyAmongOthers(Principal owner, long pid) {
@@ -150,7 +168,7 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
         long due = nextSweep.get();
         if (now >= due && nextSweep.compareAndSet(due, now + layerPeriodMs)) {
             engine.sweep(now);
-            owners.values().removeIf(owner -> engine.stats(owner, now).bytes() == 0);
+            owners.values().removeIf(owner -> !engine.hasPlace(owner));
         }
     }
 
