@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.Tuning;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Coordinators;
@@ -123,7 +124,7 @@ final class UsageCounter {
         readReplicasIfDue(latest, nowMs);
         long unpacked = usage.unpacks();
         usage.set(new TickReadings(
-                unpacked - unpacks.within(Plan.WORKING_SET_WINDOW_MS, unpacked, nowMs),
+                unpacked - unpacks.within(Tuning.WORKING_SET_WINDOW_MS, unpacked, nowMs),
                 maxReplicas,
                 failoverFactor,
                 isHeapNearlyFull));

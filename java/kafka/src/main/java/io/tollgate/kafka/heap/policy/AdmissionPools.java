@@ -1,6 +1,10 @@
 package io.tollgate.kafka.heap.policy;
 
 import static io.tollgate.kafka.heap.policy.Limits.scale;
+import static io.tollgate.kafka.heap.policy.Tuning.LIGHT_CLIENT_RATIO;
+import static io.tollgate.kafka.heap.policy.Tuning.NEW_ADDRESS_BYTES;
+import static io.tollgate.kafka.heap.policy.Tuning.NEW_ADDRESS_POOL_FACTOR;
+import static io.tollgate.kafka.heap.policy.Tuning.POOL_RATIO;
 
 /**
  * The rules for who may still add producer state when the heap is so full that the broker refuses
@@ -20,12 +24,6 @@ import static io.tollgate.kafka.heap.policy.Limits.scale;
  * @param poolBytes the size of each pool
  */
 public record AdmissionPools(Policy policy, long poolBytes) {
-    /**
-     * The size of one pool, as a fraction of the headroom for this broker's own clients. The four
-     * pools take 80 %. The rest is for in-flight requests, and for {@link
-     * #NEW_ADDRESS_POOL_FACTOR}.
-     */
-    private static final double POOL_RATIO = 1.0 / 5;
 
     /**
      * Returns this broker's pools. Whatever a leader admits is also copied to its followers, which
@@ -37,12 +35,6 @@ public record AdmissionPools(Policy policy, long poolBytes) {
     }
 
     /**
-     * The maximum that a light client may have added recently, as a fraction of its pool's free
-     * bytes. The fuller the pool, the fewer clients count as light, so the pool never runs empty.
-     */
-    private static final double LIGHT_CLIENT_RATIO = 1.0 / 6;
-
-    /**
      * Whether a user is light.
      *
      * @param recentBytes what the user has recently added, including its current request
@@ -51,18 +43,6 @@ public record AdmissionPools(Policy policy, long poolBytes) {
     boolean isLightUser(long recentBytes, long spentBytes) {
         return recentBytes <= LIGHT_CLIENT_RATIO * (poolBytes - spentBytes);
     }
-
-    /**
-     * The bytes that an IP address can add even when the pool of addresses is drained. That is
-     * enough for an application to start: about 18 transactional IDs, or 500 packed entries.
-     */
-    private static final long NEW_ADDRESS_BYTES = 8_000;
-    /**
-     * The factor by which new IP addresses may overdraw the pool of addresses. A leaking job
-     * changes its addresses with each deployment, and so drains that pool. With the overdraft,
-     * thousands of other applications can still start.
-     */
-    private static final double NEW_ADDRESS_POOL_FACTOR = 1.5;
 
     /**
      * Whether an IP address is light.

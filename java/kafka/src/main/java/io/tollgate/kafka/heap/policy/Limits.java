@@ -1,5 +1,12 @@
 package io.tollgate.kafka.heap.policy;
 
+import static io.tollgate.kafka.heap.policy.Tuning.HEADROOM_SPARE_HEAP_RATIO;
+import static io.tollgate.kafka.heap.policy.Tuning.MAX_CEILING_FACTOR;
+import static io.tollgate.kafka.heap.policy.Tuning.MAX_REFUSAL_FACTOR;
+import static io.tollgate.kafka.heap.policy.Tuning.MIN_HEADROOM_RATIO;
+import static io.tollgate.kafka.heap.policy.Tuning.REFUSAL_SPARE_HEAP_RATIO;
+import static io.tollgate.kafka.heap.policy.Tuning.STARTUP_FREE_HEAP_RATIO;
+
 import io.tollgate.kafka.broker.ObjectSizes;
 
 /**
@@ -24,23 +31,6 @@ public record Limits(long budget, long refusalThreshold, long ceiling) {
     public static final int ENTRY_BYTES = ObjectSizes.HERE.entry();
     /** The heap that one of Kafka's {@code VerificationStateEntry} objects takes, in bytes. */
     public static final int VERIFICATION_BYTES = ObjectSizes.HERE.verification();
-
-    /** The maximum refusal threshold, as a multiple of the budget. */
-    private static final double MAX_REFUSAL_FACTOR = 2;
-    /**
-     * The maximum ceiling, as a multiple of the budget. The garbage collector
-     * and Kafka's producer snapshots need the rest of the heap.
-     */
-    private static final double MAX_CEILING_FACTOR = 2.5;
-    /**
-     * The cap on the refusal threshold's distance from the budget, as a fraction of {@code
-     * available heap - budget}. It takes effect in a small heap.
-     */
-    private static final double REFUSAL_SPARE_HEAP_RATIO = 1.0 / 2;
-    /** The cap on the headroom, as a fraction of {@code available heap - refusal threshold}. */
-    private static final double HEADROOM_SPARE_HEAP_RATIO = 1.0 / 4;
-    /** The minimum headroom, as a fraction of the budget, so that even a small heap has some. */
-    private static final double MIN_HEADROOM_RATIO = 1.0 / 4;
 
     /**
      * Returns the three thresholds for a heap.
@@ -69,12 +59,6 @@ public record Limits(long budget, long refusalThreshold, long ceiling) {
     Limits forAdmission(UsageSnapshot usage) {
         return usage.isHeapNearlyFull() ? of(budget, 1, 0) : this;
     }
-
-    /**
-     * The fraction of the heap that unpacked entries must leave free during startup. Log recovery
-     * creates garbage faster than G1 collects it, and Kafka may need 8 MiB in one piece meanwhile.
-     */
-    private static final double STARTUP_FREE_HEAP_RATIO = 1.0 / 4;
 
     /**
      * Returns the refusal threshold, lowered if necessary so that a quarter of the heap stays free.

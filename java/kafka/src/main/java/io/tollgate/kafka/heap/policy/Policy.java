@@ -1,5 +1,8 @@
 package io.tollgate.kafka.heap.policy;
 
+import static io.tollgate.kafka.heap.policy.Tuning.MIN_SHARE_FOR_LOADS;
+import static io.tollgate.kafka.heap.policy.Tuning.SAMPLES_PER_WINDOW;
+
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Conditions;
 import io.tollgate.kafka.config.KafkaLimits;
@@ -36,9 +39,6 @@ public record Policy(
         KafkaLimits kafka) {
     public static final Policy OFF =
             new Policy(Limits.NONE, Limits.NONE, 0, Mode.OFF, Set.of(), Jvm.WINDOW_MS, KafkaLimits.DEFAULTS);
-
-    private static final double MIN_SHARE_FOR_LOADS = 0.25;
-    private static final int SAMPLES_PER_WINDOW = 16;
 
     public static Policy of(
             Settings settings, Conditions conditions, Phase phase, long heapBytes, long workingBytes, long windowMs) {

@@ -8,7 +8,7 @@ package io.tollgate.kafka.heap.policy;
  *     coordinators failed. Finished transactional IDs count with their packed size
  * @param indexBytes the part of {@link Kind#PACKED} that is the index of the entries on disk
  * @param recentUnpacks how many lookups had to unpack an entry within {@link
- *     Plan#WORKING_SET_WINDOW_MS}
+ *     Tuning#WORKING_SET_WINDOW_MS}
  * @param maxReplicas the largest replica count of the partitions that this broker leads; at least 1
  * @param isHeapNearlyFull whether the garbage collector reports a heap that stays nearly full
  */
