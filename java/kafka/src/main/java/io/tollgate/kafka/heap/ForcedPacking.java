@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.policy.SizeLimit;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -27,17 +28,16 @@ final class ForcedPacking {
         if (UNPACKED_BYTES == null) {
             return plan;
         }
-        Plan.SizeLimit unpacked = new Plan.SizeLimit(UNPACKED_BYTES, 0, UNPACKED_BYTES);
+        SizeLimit unpacked = new SizeLimit(UNPACKED_BYTES, 0, UNPACKED_BYTES);
         return new Plan(
                 plan.policy(),
                 plan.usage(),
                 unpacked,
                 plan.canGrowUnpackedLimit(),
-                MOVES_ALL ? new Plan.SizeLimit(0, 0, 0) : plan.packedLimit(),
+                MOVES_ALL ? new SizeLimit(0, 0, 0) : plan.packedLimit(),
                 plan.sensorLimit(),
                 plan.pinned(),
-                plan.rateLimitedKinds(),
-                plan.pools());
+                plan.rateLimitedKinds());
     }
 
     /** Whether each finished transactional ID is packed, whatever the budget. */

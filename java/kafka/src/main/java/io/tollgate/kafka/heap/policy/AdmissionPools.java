@@ -1,6 +1,5 @@
 package io.tollgate.kafka.heap.policy;
 
-import static io.tollgate.kafka.heap.policy.Limits.scale;
 import static io.tollgate.kafka.heap.policy.Tuning.LIGHT_CLIENT_RATIO;
 import static io.tollgate.kafka.heap.policy.Tuning.NEW_ADDRESS_BYTES;
 import static io.tollgate.kafka.heap.policy.Tuning.NEW_ADDRESS_POOL_FACTOR;
@@ -30,8 +29,10 @@ public record AdmissionPools(Policy policy, long poolBytes) {
      * cannot refuse it. So a broker's own clients get the headroom divided by the largest
      * replication factor of the partitions that it leads.
      */
-    static AdmissionPools of(Limits limits, int maxReplicas, Policy policy) {
-        return new AdmissionPools(policy, scale(POOL_RATIO, limits.headroom()) / maxReplicas);
+    static AdmissionPools of(Plan plan) {
+        return new AdmissionPools(
+                plan.policy(),
+                (long) (POOL_RATIO * plan.headroom()) / plan.usage().maxReplicas());
     }
 
     /**

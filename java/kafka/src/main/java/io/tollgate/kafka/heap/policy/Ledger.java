@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  *
  * <p>It keeps an <i>account</i> for each user and each IP address. Admitted state is <i>charged</i>
  * to both accounts. A charge expires after a <i>window</i> that depends on the {@link Kind} of
- * state ({@link Plan#windowMs}). An account is <i>light</i> if its charges are small compared with
+ * state ({@link #windowMs}). An account is <i>light</i> if its charges are small compared with
  * the memory that is still free, and otherwise <i>heavy</i>.
  *
  * <p>The {@link Plan} says which kinds of state are limited. The memory that is left for them is
@@ -162,7 +162,11 @@ public final class Ledger {
         if (amounts.of(plan.rateLimitedKinds()) > 0) {
             Account pool = poolFor(requester, amounts, plan, nowMs);
             if (pool != null) {
-                pool.add(fractionsOfPool(amounts, plan), plan.rateLimitedKinds(), plan.pools()::refillMs, nowMs);
+                pool.add(
+                        fractionsOfPool(amounts, plan),
+                        plan.rateLimitedKinds(),
+                        AdmissionPools.of(plan)::refillMs,
+                        nowMs);
             } else {
                 delayNextAdmission(amounts, plan, nowMs);
             }
@@ -177,11 +181,11 @@ public final class Ledger {
     public synchronized void chargeAccounts(
             Requester requester, Member client, Amounts amounts, Plan plan, long nowMs) {
         User user = user(requester.user());
-        user.account.add(amounts, Kind.ALL, plan::windowMs, nowMs);
-        address(user, requester.source()).add(amounts, Kind.ALL, plan::windowMs, nowMs);
+        user.account.add(amounts, Kind.ALL, kind -> windowMs(plan, kind), nowMs);
+        address(user, requester.source()).add(amounts, Kind.ALL, kind -> windowMs(plan, kind), nowMs);
         for (Kind kind : Kind.ALL) {
             if (amounts.of(kind) > 0) {
-                long periodMs = SlidingSum.longestMs(plan.windowMs(kind));
+                long periodMs = SlidingSum.longestMs(windowMs(plan, kind));
                 clients.add(kind.name(), requester.user(), client, amounts.of(kind), periodMs, nowMs);
             }
         }
@@ -196,22 +200,27 @@ public final class Ledger {
             return pool;
         }
         long spent = spent(poolOfTransactions, plan, nowMs);
-        return spent + amounts.of(plan.rateLimitedKinds()) <= plan.pools().poolBytes() ? poolOfTransactions : null;
+        return spent + amounts.of(plan.rateLimitedKinds())
+                        <= AdmissionPools.of(plan).poolBytes()
+                ? poolOfTransactions
+                : null;
     }
 
     private Account poolIfLight(Requester requester, Amounts amounts, Plan plan, long nowMs) {
         User user = user(requester.user());
-        if (plan.pools()
+        if (AdmissionPools.of(plan)
                 .isLightUser(recentBytesWith(amounts, user.account, plan, nowMs), spent(poolOfUsers, plan, nowMs))) {
             return poolOfUsers;
         }
         long ofAddress = recentBytesWith(amounts, address(user, requester.source()), plan, nowMs);
-        return plan.pools().isLightAddress(ofAddress, spent(poolOfAddresses, plan, nowMs)) ? poolOfAddresses : null;
+        return AdmissionPools.of(plan).isLightAddress(ofAddress, spent(poolOfAddresses, plan, nowMs))
+                ? poolOfAddresses
+                : null;
     }
 
     private static long recentBytesWith(Amounts amounts, Account account, Plan plan, long nowMs) {
         List<Kind> limited = plan.rateLimitedKinds();
-        return account.recentBytes(limited, plan::windowMs, nowMs) + amounts.of(limited);
+        return account.recentBytes(limited, kind -> windowMs(plan, kind), nowMs) + amounts.of(limited);
     }
 
     /**
@@ -219,14 +228,14 @@ public final class Ledger {
      * together.
      */
     private static long spent(Account pool, Plan plan, long nowMs) {
-        return (long) (pool.recentBytes(Kind.ALL, plan.pools()::refillMs, nowMs)
+        return (long) (pool.recentBytes(Kind.ALL, AdmissionPools.of(plan)::refillMs, nowMs)
                 / WHOLE_POOL
-                * plan.pools().poolBytes());
+                * AdmissionPools.of(plan).poolBytes());
     }
 
     private static Amounts fractionsOfPool(Amounts amounts, Plan plan) {
-        return Amounts.from(kind ->
-                (long) Math.ceil(WHOLE_POOL * amounts.of(kind) / plan.pools().poolBytes()));
+        return Amounts.from(kind -> (long) Math.ceil(
+                WHOLE_POOL * amounts.of(kind) / AdmissionPools.of(plan).poolBytes()));
     }
 
     private void delayNextAdmission(Amounts amounts, Plan plan, long nowMs) {
@@ -234,7 +243,7 @@ public final class Ledger {
             if (amounts.of(kind) > 0) {
                 double fromMs = Math.max(nextAdmissionMs(kind, plan, nowMs), nowMs);
                 nextAdmissionMs[kind.ordinal()] = fromMs
-                        + plan.pools()
+                        + AdmissionPools.of(plan)
                                 .delayMs(
                                         kind,
                                         amounts.of(kind),
@@ -248,8 +257,8 @@ public final class Ledger {
      * most one window away, because all earlier charges have expired by then.
      */
     private double nextAdmissionMs(Kind kind, Plan plan, long nowMs) {
-        nextAdmissionMs[kind.ordinal()] =
-                Math.min(nextAdmissionMs[kind.ordinal()], nowMs + plan.pools().refillMs(kind));
+        nextAdmissionMs[kind.ordinal()] = Math.min(
+                nextAdmissionMs[kind.ordinal()], nowMs + AdmissionPools.of(plan).refillMs(kind));
         return nextAdmissionMs[kind.ordinal()];
     }
 
@@ -290,10 +299,12 @@ public final class Ledger {
     /** Removes the accounts that have no charge left within their windows. */
     public synchronized void sweep(Plan plan, long nowMs) {
         clients.sweep(nowMs);
-        users.values().removeIf(user -> user.account.recentBytes(Kind.ALL, plan::windowMs, nowMs) == 0);
+        users.values().removeIf(user -> user.account.recentBytes(Kind.ALL, kind -> windowMs(plan, kind), nowMs) == 0);
         accounts = users.size();
         for (User user : users.values()) {
-            user.addresses.values().removeIf(address -> address.recentBytes(Kind.ALL, plan::windowMs, nowMs) == 0);
+            user.addresses
+                    .values()
+                    .removeIf(address -> address.recentBytes(Kind.ALL, kind -> windowMs(plan, kind), nowMs) == 0);
             accounts += user.addresses.size();
         }
     }
@@ -303,10 +314,12 @@ public final class Ledger {
         List<Kind> kinds = List.of(kind);
         Stream<UserBytes> named = users.entrySet().stream()
                 .map(user -> new UserBytes(
-                        user.getKey(), user.getValue().account.recentBytes(kinds, plan::windowMs, nowMs)));
+                        user.getKey(),
+                        user.getValue().account.recentBytes(kinds, kind -> windowMs(plan, kind), nowMs)));
         return Stream.concat(
                         named,
-                        Stream.of(new UserBytes(null, overflowUsers.account.recentBytes(kinds, plan::windowMs, nowMs))))
+                        Stream.of(new UserBytes(
+                                null, overflowUsers.account.recentBytes(kinds, kind -> windowMs(plan, kind), nowMs))))
                 .filter(user -> user.bytes > 0)
                 .sorted(Comparator.comparingLong(UserBytes::bytes).reversed())
                 .toList();
@@ -328,5 +341,14 @@ public final class Ledger {
     /** Returns how often a user or an address had to use an overflow account. */
     public synchronized long sharedAccountUses() {
         return sharedAccountUses;
+    }
+
+    /**
+     * Returns the milliseconds for which new state of this kind stays charged to its client. That
+     * is as long as it can stay in the heap, but only a short time for entries that can leave it.
+     */
+    public static long windowMs(Plan plan, Kind kind) {
+        boolean canLeave = kind == Kind.PACKED && !plan.rateLimitedKinds().contains(kind);
+        return canLeave ? plan.policy().windowMs() : plan.policy().lifetimeMs(kind);
     }
 }

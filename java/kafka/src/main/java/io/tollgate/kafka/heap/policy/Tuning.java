@@ -59,7 +59,7 @@ public final class Tuning {
 
     /**
      * The <i>slack</i>, as a fraction of the budget: an amount of memory too small to matter. It is
-     * the hysteresis around each {@link Plan.SizeLimit}, and the lowest such limit. A kind of state that
+     * the hysteresis around each {@link SizeLimit}, and the lowest such limit. A kind of state that
      * takes less is never rate-limited.
      */
     static final double SLACK_RATIO = 1.0 / 16;

@@ -2,7 +2,7 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Plan;
-import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
+import io.tollgate.kafka.heap.policy.SizeLimit;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;

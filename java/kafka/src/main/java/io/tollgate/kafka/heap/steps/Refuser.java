@@ -206,6 +206,6 @@ public final class Refuser {
 
     public void sweep(Plan plan, long nowMs) {
         ledger.sweep(plan, nowMs);
-        charged.sweep(plan.windowMs(Kind.TRANSACTIONS), nowMs);
+        charged.sweep(Ledger.windowMs(plan, Kind.TRANSACTIONS), nowMs);
     }
 }

@@ -42,7 +42,8 @@ class LedgerTest {
     @Test
     void an_entry_does_not_wait_for_the_next_admission_of_a_transactional_id() {
         Plan plan = leakEntriesAnd(Kind.TRANSACTIONAL_IDS);
-        Amounts ids = Amounts.NONE.plus(Kind.TRANSACTIONAL_IDS, plan.pools().poolBytes() / 100);
+        Amounts ids = Amounts.NONE.plus(
+                Kind.TRANSACTIONAL_IDS, AdmissionPools.of(plan).poolBytes() / 100);
         ledger.charge(LEAK, null, ids, plan, 0);
         assertTrue(ledger.waitMs(LEAK, ids, plan, 0) > HOUR);
         assertEquals(0, ledger.waitMs(LEAK, ENTRY, plan, 0));
@@ -51,7 +52,7 @@ class LedgerTest {
     @Test
     void a_heavy_client_gets_one_pool_for_all_limited_kinds_together() {
         Plan plan = leakEntriesAnd(Kind.TRANSACTIONS);
-        long poolBytes = plan.pools().poolBytes();
+        long poolBytes = AdmissionPools.of(plan).poolBytes();
         long aliveBytes = 0;
         // Kafka ends the transactions after a quarter of an hour, and the entries after a day.
         for (Kind kind : plan.rateLimitedKinds()) {
@@ -91,7 +92,7 @@ class LedgerTest {
     /** By what it adds in any one window, this leak would be light all day. */
     @Test
     void a_slow_leak_cannot_drain_the_pools_while_the_store_is_blocked() {
-        long poolBytes = BLOCKED.pools().poolBytes();
+        long poolBytes = AdmissionPools.of(BLOCKED).poolBytes();
         long bytes = admitted(Amounts.NONE.plus(Kind.PACKED, poolBytes / 500), MINUTE, DAY, BLOCKED);
         assertTrue(bytes < 1.4 * poolBytes, "the leak has got " + (double) bytes / poolBytes + " pools");
 

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
 import io.tollgate.kafka.heap.sim.Simulation;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,6 @@ package io.tollgate.kafka.heap.policy;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.policy.Plan.SizeLimit;
 import io.tollgate.kafka.heap.sim.Simulation;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +64,8 @@ class RandomPlansTest {
             assertTrue(drawn.plan.packedLimit().bytes()
                     <= drawn.exact.packedLimit().bytes());
             assertTrue(drawn.plan.rateLimitedKinds().containsAll(drawn.exact.rateLimitedKinds()));
-            assertTrue(drawn.plan.pools().poolBytes() <= drawn.exact.pools().poolBytes());
+            assertTrue(AdmissionPools.of(drawn.plan).poolBytes()
+                    <= AdmissionPools.of(drawn.exact).poolBytes());
         });
     }
 
@@ -97,7 +97,7 @@ class RandomPlansTest {
             drawn.plan
                     .rateLimitedKinds()
                     .forEach(kind -> assertTrue(snapshot.afterFailover().of(kind) >= limits.budget() / 16));
-            assertTrue(5 * drawn.plan.pools().poolBytes() * snapshot.maxReplicas()
+            assertTrue(5 * AdmissionPools.of(drawn.plan).poolBytes() * snapshot.maxReplicas()
                     <= limits.ceiling() - limits.refusalThreshold());
         });
     }

@@ -91,7 +91,7 @@ class ChargesTest extends Simulation {
         limitOpenTransactions();
         assertTrue(broker.begin(JOB, producerId, first));
         broker.commit(producerId, first);
-        run(2 * probe.planner().latest().windowMs(Kind.TRANSACTIONS), MINUTE, minute -> {});
+        run(2 * Ledger.windowMs(probe.planner().latest(), Kind.TRANSACTIONS), MINUTE, minute -> {});
         assertEquals(0, charged(Kind.TRANSACTIONS));
 
         assertTrue(broker.begin(JOB, producerId, first));
