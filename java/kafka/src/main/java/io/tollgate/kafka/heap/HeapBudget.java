@@ -23,6 +23,7 @@ import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.ClientCharges;
 import io.tollgate.kafka.heap.steps.Forecaster;
 import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.heap.steps.Merger;
@@ -98,7 +99,8 @@ public final class HeapBudget {
         this.parts = parts;
         planner = new Planner(jvm, usage, parts, ForcedPacking::override, this::wake);
         TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
-        diagnostics = new HeapDiagnostics(jvm, planner, brokers, logs, usage, ledger, parts);
+        ClientCharges clientCharges = new ClientCharges();
+        diagnostics = new HeapDiagnostics(jvm, planner, brokers, logs, usage, ledger, clientCharges, parts);
         steps = new StepReporter(planner, diagnostics);
         forecaster = new Forecaster(brokers, logs, diagnostics, steps);
         coordinators = new Coordinators(brokers, logs, usage, this::wake, parts);
@@ -111,7 +113,7 @@ public final class HeapBudget {
         idWalks = new IdWalks(jvm, stockLimit, responses, faults);
         producerLists = new ProducerLists(shares, responses);
         merger = new Merger(planner, logs, usage, stockLimit);
-        refuser = new Refuser(jvm, planner, brokers, usage, ledger, steps);
+        refuser = new Refuser(jvm, planner, brokers, usage, ledger, clientCharges, steps);
         sensors = new Sensors(usage, jvm, steps, planner, parts);
         disks = new Disks(jvm, planner, logs, space, canPack, faults::add);
         storeFiles = new StoreFiles(jvm, space, faults::add);

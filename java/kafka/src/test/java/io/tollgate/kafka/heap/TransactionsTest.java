@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.ObjectSizes;
+import io.tollgate.kafka.heap.policy.Accounts.UserBytes;
 import io.tollgate.kafka.heap.policy.Kind;
-import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeRequests.Sender;

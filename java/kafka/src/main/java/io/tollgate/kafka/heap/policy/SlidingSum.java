@@ -16,7 +16,7 @@ public final class SlidingSum {
     private long sum;
 
     /** Returns the longest time for which an amount can count, in milliseconds. */
-    static long longestMs(long windowMs) {
+    public static long longestMs(long windowMs) {
         return (PARTS + 1) * Math.max(1, windowMs / PARTS);
     }
 

@@ -3,11 +3,11 @@ package io.tollgate.kafka.heap.steps;
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.config.Parts;
+import io.tollgate.kafka.heap.policy.Accounts.UserBytes;
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
-import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.heap.state.Brokers;
@@ -78,6 +78,7 @@ public final class HeapDiagnostics {
     private final TrackedLogs logs;
     private final Usage usage;
     private final Ledger ledger;
+    private final ClientCharges clientCharges;
     private final Parts parts;
 
     /** The counter behind {@link #recentEntries}. Only the background thread uses it. */
@@ -88,13 +89,21 @@ public final class HeapDiagnostics {
     private volatile long recentEntries;
 
     public HeapDiagnostics(
-            Jvm jvm, Planner planner, Brokers brokers, TrackedLogs logs, Usage usage, Ledger ledger, Parts parts) {
+            Jvm jvm,
+            Planner planner,
+            Brokers brokers,
+            TrackedLogs logs,
+            Usage usage,
+            Ledger ledger,
+            ClientCharges clientCharges,
+            Parts parts) {
         this.jvm = jvm;
         this.planner = planner;
         this.brokers = brokers;
         this.logs = logs;
         this.usage = usage;
         this.ledger = ledger;
+        this.clientCharges = clientCharges;
         this.parts = parts;
     }
 
@@ -189,12 +198,12 @@ public final class HeapDiagnostics {
     }
 
     private Optional<Suspect> suspect(Blamed blamed) {
-        return ledger.suspect(blamed.kind, blamed.user, jvm.nowMs());
+        return clientCharges.suspect(blamed.kind, blamed.user, jvm.nowMs());
     }
 
     private String describe(Blamed blamed) {
         String whose = blamed.user == TopClients.ALL_USERS ? "several users" : "user " + blamed.user;
-        String clients = ledger.clients(blamed.kind, blamed.user, jvm.nowMs());
+        String clients = clientCharges.describe(blamed.kind, blamed.user, jvm.nowMs());
         return AgentLog.oneLine(clients.isEmpty() ? whose : whose + ", " + clients);
     }
 
@@ -316,11 +325,11 @@ public final class HeapDiagnostics {
     }
 
     /**
-     * Returns a description of the user's client applications. The ledger has that only for a
+     * Returns a description of the user's client applications. That is known only for a
      * limited number of users, so the fallback is the user's count of new producer IDs.
      */
     private String clients(Kind kind, String user) {
-        String clients = ledger.clients(kind, user, jvm.nowMs());
+        String clients = clientCharges.describe(kind, user, jvm.nowMs());
         return clients.isEmpty() ? brokers.newIds(user) : clients;
     }
 

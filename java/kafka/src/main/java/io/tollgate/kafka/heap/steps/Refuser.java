@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
+import io.tollgate.kafka.heap.policy.Accounts;
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
@@ -35,17 +36,26 @@ public final class Refuser {
     private final Brokers brokers;
     private final Usage usage;
     private final Ledger ledger;
+    private final ClientCharges clientCharges;
     private final StepReporter steps;
     private final ProducerOwners owners = new ProducerOwners();
     private final RecentClients clients = new RecentClients();
     private final ChargedPartitions charged;
 
-    public Refuser(Jvm jvm, Planner planner, Brokers brokers, Usage usage, Ledger ledger, StepReporter steps) {
+    public Refuser(
+            Jvm jvm,
+            Planner planner,
+            Brokers brokers,
+            Usage usage,
+            Ledger ledger,
+            ClientCharges clientCharges,
+            StepReporter steps) {
         this.jvm = jvm;
         this.planner = planner;
         this.brokers = brokers;
         this.usage = usage;
         this.ledger = ledger;
+        this.clientCharges = clientCharges;
         this.steps = steps;
         this.charged = new ChargedPartitions(jvm.secret());
     }
@@ -193,19 +203,23 @@ public final class Refuser {
         charge(requester, client, ofEntries(requester, entries, plan).plus(Kind.SENSORS, sensorBytes), nowMs);
         long unlimitedBytes = (entries.count() - entries.limitedBy(plan)) * usage.bytesPerEntry();
         if (unlimitedBytes > 0) {
-            ledger.chargeAccounts(requester, client, Amounts.NONE.plus(Kind.PACKED, unlimitedBytes), plan, nowMs);
+            Amounts unlimited = Amounts.NONE.plus(Kind.PACKED, unlimitedBytes);
+            ledger.chargeAccounts(requester, unlimited, plan, nowMs);
+            clientCharges.add(requester.user(), client, unlimited, plan, nowMs);
         }
     }
 
     private void charge(Requester requester, Member client, Amounts amounts, long nowMs) {
         Plan plan = planner.latest();
         if (plan.policy().isOn() && amounts.of(Kind.ALL) > 0) {
-            ledger.charge(requester, client, amounts, plan, nowMs);
+            ledger.charge(requester, amounts, plan, nowMs);
+            clientCharges.add(requester.user(), client, amounts, plan, nowMs);
         }
     }
 
     public void sweep(Plan plan, long nowMs) {
         ledger.sweep(plan, nowMs);
-        charged.sweep(Ledger.windowMs(plan, Kind.TRANSACTIONS), nowMs);
+        clientCharges.sweep(nowMs);
+        charged.sweep(Accounts.windowMs(plan, Kind.TRANSACTIONS), nowMs);
     }
 }

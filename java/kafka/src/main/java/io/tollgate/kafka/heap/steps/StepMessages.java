@@ -1,9 +1,9 @@
 package io.tollgate.kafka.heap.steps;
 
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.Accounts.UserBytes;
 import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.Kind;
-import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.report.Portion;
 import io.tollgate.kafka.report.TopClients;
 import java.util.List;

@@ -8,7 +8,7 @@ import static io.tollgate.kafka.heap.sim.Simulation.WINDOW;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
+import io.tollgate.kafka.heap.policy.Accounts.UserBytes;
 import io.tollgate.kafka.heap.sim.Simulation;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ class LedgerTest {
     /** The leak adds a budget of entries and one of another kind. Returns the plan after that. */
     private Plan leakEntriesAnd(Kind other) {
         Amounts state = Amounts.NONE.plus(Kind.PACKED, BUDGET_BYTES).plus(other, BUDGET_BYTES);
-        ledger.charge(LEAK, null, state, UNLIMITED, 0);
+        ledger.charge(LEAK, state, UNLIMITED, 0);
         Plan plan = planFor(state);
         assertEquals(List.of(Kind.PACKED, other), plan.rateLimitedKinds());
         return plan;
@@ -44,7 +44,7 @@ class LedgerTest {
         Plan plan = leakEntriesAnd(Kind.TRANSACTIONAL_IDS);
         Amounts ids = Amounts.NONE.plus(
                 Kind.TRANSACTIONAL_IDS, AdmissionPools.of(plan).poolBytes() / 100);
-        ledger.charge(LEAK, null, ids, plan, 0);
+        ledger.charge(LEAK, ids, plan, 0);
         assertTrue(ledger.waitMs(LEAK, ids, plan, 0) > HOUR);
         assertEquals(0, ledger.waitMs(LEAK, ENTRY, plan, 0));
     }
@@ -67,7 +67,7 @@ class LedgerTest {
         long bytes = 0;
         for (long nowMs = 0; nowMs < endMs; nowMs += intervalMs) {
             if (ledger.waitMs(LEAK, asked, plan, nowMs) == 0) {
-                ledger.charge(LEAK, null, asked, plan, nowMs);
+                ledger.charge(LEAK, asked, plan, nowMs);
                 bytes += asked.of(Kind.ALL);
             }
         }
@@ -76,7 +76,7 @@ class LedgerTest {
 
     @Test
     void entries_that_cannot_move_stay_charged_until_they_expire() {
-        ledger.charge(LEAK, null, ENTRY, BLOCKED, 0);
+        ledger.charge(LEAK, ENTRY, BLOCKED, 0);
         ledger.sweep(BLOCKED, DAY - 1);
         assertEquals(List.of(new UserBytes("leak", 16)), ledger.bytesByUser(Kind.PACKED, BLOCKED, DAY - 1));
         assertEquals(List.of(), ledger.bytesByUser(Kind.PACKED, BLOCKED, 2 * DAY));
@@ -84,7 +84,7 @@ class LedgerTest {
 
     @Test
     void entries_that_can_move_stay_charged_only_for_a_window() {
-        ledger.charge(LEAK, null, ENTRY, UNLIMITED, 0);
+        ledger.charge(LEAK, ENTRY, UNLIMITED, 0);
         assertEquals(List.of(new UserBytes("leak", 16)), ledger.bytesByUser(Kind.PACKED, UNLIMITED, WINDOW - 1));
         assertEquals(List.of(), ledger.bytesByUser(Kind.PACKED, UNLIMITED, 2 * WINDOW));
     }
@@ -97,7 +97,7 @@ class LedgerTest {
         assertTrue(bytes < 1.4 * poolBytes, "the leak has got " + (double) bytes / poolBytes + " pools");
 
         // Make the rate-limited pool wait, so that only a light client passes.
-        ledger.charge(LEAK, null, Amounts.NONE.plus(Kind.PACKED, poolBytes), BLOCKED, DAY);
+        ledger.charge(LEAK, Amounts.NONE.plus(Kind.PACKED, poolBytes), BLOCKED, DAY);
         Amounts tenth = Amounts.NONE.plus(Kind.PACKED, poolBytes / 10);
         assertTrue(ledger.waitMs(LEAK, tenth, BLOCKED, DAY) > 0);
         assertEquals(0, ledger.waitMs(new Requester("billing", null, 1, false), tenth, BLOCKED, DAY));
@@ -107,7 +107,7 @@ class LedgerTest {
     /** Each user takes two accounts: its own, and that of its address. */
     @Test
     void a_sweep_frees_the_expired_accounts_and_no_others() {
-        int quarter = Ledger.ACCOUNTS / 4;
+        int quarter = Accounts.MAX / 4;
         chargeUsers("expired", quarter, 0);
         chargeUsers("recent", quarter, WINDOW);
 
@@ -121,7 +121,7 @@ class LedgerTest {
 
     private void chargeUsers(String prefix, int count, long nowMs) {
         for (int user = 0; user < count; user++) {
-            ledger.charge(new Requester(prefix + "-" + user, null, 1, false), null, ENTRY, UNLIMITED, nowMs);
+            ledger.charge(new Requester(prefix + "-" + user, null, 1, false), ENTRY, UNLIMITED, nowMs);
         }
     }
 }

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.heap.policy.Accounts;
+import io.tollgate.kafka.heap.policy.Accounts.UserBytes;
 import io.tollgate.kafka.heap.policy.Kind;
-import io.tollgate.kafka.heap.policy.Ledger;
-import io.tollgate.kafka.heap.policy.Ledger.UserBytes;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Requester;
@@ -91,7 +91,7 @@ class ChargesTest extends Simulation {
         limitOpenTransactions();
         assertTrue(broker.begin(JOB, producerId, first));
         broker.commit(producerId, first);
-        run(2 * Ledger.windowMs(probe.planner().latest(), Kind.TRANSACTIONS), MINUTE, minute -> {});
+        run(2 * Accounts.windowMs(probe.planner().latest(), Kind.TRANSACTIONS), MINUTE, minute -> {});
         assertEquals(0, charged(Kind.TRANSACTIONS));
 
         assertTrue(broker.begin(JOB, producerId, first));
@@ -101,7 +101,7 @@ class ChargesTest extends Simulation {
     @Test
     void users_that_have_left_do_not_make_a_new_one_share_the_account_of_a_flood() {
         HeapGuard guard = probe.guardWithoutAdapter();
-        for (int user = 0; user < Ledger.ACCOUNTS; user++) {
+        for (int user = 0; user < Accounts.MAX; user++) {
             guard.admit(
                     new Requester("gone-" + user, JOB.client(), 1, false),
                     newProducerId(),

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.heap.HeapGuard;
+import io.tollgate.kafka.heap.policy.Accounts;
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
@@ -95,7 +96,7 @@ class RefusingTest extends Simulation {
             atRate(second, BUDGET / 200.0, () -> assertTrue(produce("busy neighbour", 1, one)));
         });
         assertRefusalsSuffice();
-        assertEquals(addresses > Ledger.ACCOUNTS, probe.ledger().sharedAccountUses() > 0);
+        assertEquals(addresses > Accounts.MAX, probe.ledger().sharedAccountUses() > 0);
     }
 
     @Test
@@ -251,7 +252,7 @@ class RefusingTest extends Simulation {
             Plan plan = Plan.of(policy, new UsageSnapshot(state, state, 0, Stores.BLOCKED, 0, 1, false));
             for (int user = 0; user < 1_000; user++) {
                 Requester who = new Requester(kind + "-" + user, null, 1, false);
-                ledger.charge(who, null, Amounts.NONE.plus(kind, 400), plan, 0);
+                ledger.charge(who, Amounts.NONE.plus(kind, 400), plan, 0);
             }
         }
         Plan plan = Plan.of(policy, new UsageSnapshot(both, both, 0, Stores.BLOCKED, 0, 1, false));
@@ -267,7 +268,7 @@ class RefusingTest extends Simulation {
         Plan oneReplica = Plan.of(policy, new UsageSnapshot(state, state, 0, Stores.BLOCKED, 0, 1, false));
         Ledger ledger = new Ledger();
         for (int n = 0; n < 10_000; n++) {
-            ledger.charge(new Requester("user-" + n / 1_000, null, 1, false), null, entry, oneReplica, 0);
+            ledger.charge(new Requester("user-" + n / 1_000, null, 1, false), entry, oneReplica, 0);
         }
         Plan threeReplicas = Plan.of(policy, new UsageSnapshot(state, state, 0, Stores.BLOCKED, 0, 3, false));
         assertEquals(0, ledger.waitMs(new Requester("neighbour", null, 1, false), entry, threeReplicas, 0));

@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap.steps;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tollgate.kafka.heap.policy.Accounts;
 import io.tollgate.kafka.heap.policy.Amounts;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Ledger;
@@ -24,11 +25,7 @@ class StepMessagesTest {
     private void add(String user, int addresses, long bytesEach) {
         for (int address = 0; address < addresses; address++) {
             ledger.charge(
-                    new Requester(user, null, address, false),
-                    null,
-                    Amounts.NONE.plus(Kind.PACKED, bytesEach),
-                    PLAN,
-                    0);
+                    new Requester(user, null, address, false), Amounts.NONE.plus(Kind.PACKED, bytesEach), PLAN, 0);
         }
     }
 
@@ -64,8 +61,8 @@ class StepMessagesTest {
 
     @Test
     void a_flood_that_finds_no_account_is_not_blamed_on_those_who_have_one() {
-        add("billing", Ledger.ACCOUNTS / 2, 1);
-        add("search", Ledger.ACCOUNTS / 2, 1);
+        add("billing", Accounts.MAX / 2, 1);
+        add("search", Accounts.MAX / 2, 1);
         add("flood", 1, 1_000_000);
         assertEquals("Of at least 3 users, none is known to stand out. By bytes: clients of all.", culprits());
     }
