@@ -147,7 +147,7 @@ public final class LogEvents implements TrackedLog.Listener {
     /** Handles the truncation of a log. The caller holds the log's lock. */
     public void truncated(TrackedLog log, long endOffset) {
         if (log.isOpen()) {
-            log.truncated(endOffset);
+            log.times().truncated(endOffset);
         }
     }
 

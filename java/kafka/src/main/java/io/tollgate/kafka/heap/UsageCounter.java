@@ -83,7 +83,7 @@ final class UsageCounter {
     /** Records each log's end offset with its time, and measures the log's producer state. */
     void sampleLogs(Policy policy, long elapsedMs, long nowMs) {
         for (TrackedLog log : logs.open()) {
-            log.observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), policy.windowMs());
+            log.times().observe(elapsedMs, brokers.leaderEpoch(log.state()), jvm.wallMs(), policy.windowMs());
             log.verifications().endRequestsBefore(nowMs - policy.verificationMs());
         }
     }

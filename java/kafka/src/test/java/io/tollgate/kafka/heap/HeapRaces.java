@@ -118,8 +118,8 @@ public final class HeapRaces {
         FakeLog clicks = logWithMergeDue(broker);
         Executable kafka = () -> {
             broker.write(clicks, OLD, 0);
-            broker.tracked(clicks).pack(0);
-            broker.tracked(clicks).moveToDisk(Long.MAX_VALUE, Path.of(clicks.disk()));
+            broker.tracked(clicks).packing().pack(0);
+            broker.tracked(clicks).packing().moveToDisk(Long.MAX_VALUE, Path.of(clicks.disk()));
         };
         race(kafka, broker.machine::runFileTasks);
         assertHas(broker, clicks, ids(OLD, DUE));

@@ -307,8 +307,8 @@ class ChangedKafkaTest {
             log.state().producers().addPacked(List.of(entry));
             manager.updateMapEndOffset(10);
             log.open(manager, cause -> {});
-            log.observe(0, 1, NOW_MS, 1_000);
-            log.observe(1_000, 1, NOW_MS, 1_000);
+            log.times().observe(0, 1, NOW_MS, 1_000);
+            log.times().observe(1_000, 1, NOW_MS, 1_000);
 
             FutureTask<?> truncation = new FutureTask<>(() -> {
                 manager.truncateFullyAndStartAt(0);
@@ -320,11 +320,11 @@ class ChangedKafkaTest {
                 while (thread.isAlive() && thread.getState() != Thread.State.BLOCKED) {
                     Thread.sleep(1);
                 }
-                assertEquals(1_000, log.idleMs(entry));
+                assertEquals(1_000, log.times().idleMs(entry));
             }
             truncation.get();
             assertEquals(0, log.size().entries());
-            assertEquals(0, log.idleMs(entry), "its offset will be used again");
+            assertEquals(0, log.times().idleMs(entry), "its offset will be used again");
         }
 
         static void packTwentyBatches(Path folder) throws IOException {

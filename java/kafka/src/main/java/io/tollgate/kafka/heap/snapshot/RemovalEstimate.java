@@ -81,7 +81,7 @@ public final class RemovalEstimate {
         }
         Size size = log.size();
         List<PackedEntry> youngest = log.leftOut().youngest(Math.max(0, maxEntries - size.openTransactions()));
-        long minMs = youngest.stream().mapToLong(log::idleMs).min().orElse(Long.MAX_VALUE);
+        long minMs = youngest.stream().mapToLong(log.times()::idleMs).min().orElse(Long.MAX_VALUE);
         return new Estimate(minMs, nowMs + size.unpackedEntries() / ENTRIES_PER_PAUSE_MS);
     }
 

@@ -363,7 +363,7 @@ public final class SnapshotLoads {
 
         @Override
         public void flush() {
-            long added = log.addLoaded(blocks, part, hidden);
+            long added = log.packing().addLoaded(blocks, part, hidden);
             clear();
             usage.addEntries(Math.max(0, added));
             mover.assist(log);
@@ -374,7 +374,7 @@ public final class SnapshotLoads {
 
         void discard() {
             clear();
-            log.discardLoaded();
+            log.packing().discardLoaded();
         }
 
         private void clear() {

@@ -220,7 +220,7 @@ public final class Snapshots {
     }
 
     private Selection select(TrackedLog log, ImmutableEntries entries, long maxEntries) {
-        return new Selection(entries, maxEntries, log.writeTimes(jvm.wallMs()));
+        return new Selection(entries, maxEntries, log.times().writtenMs(jvm.wallMs()));
     }
 
     /** Returns how many entries the snapshot of a loaded log may have. */

@@ -154,7 +154,7 @@ public final class StoreFiles {
                 log,
                 bytes,
                 isUrgent ? Reserve.NONE : Reserve.ROLLS_AND_MERGES,
-                disk -> log.moveToDisk(maxHeapBytes, disk));
+                disk -> log.packing().moveToDisk(maxHeapBytes, disk));
         long moved = Math.max(0, log.size().storedEntries() - before);
         if (log.isLoading() || storeOf(log).runs() >= MAX_RUNS) {
             merge(log);

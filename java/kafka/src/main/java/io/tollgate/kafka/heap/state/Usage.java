@@ -8,7 +8,7 @@ import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.StoreState;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
-import io.tollgate.kafka.heap.state.TrackedLog.Packed;
+import io.tollgate.kafka.heap.state.LogPacking.Packed;
 import io.tollgate.kafka.ids.IdTotals;
 import io.tollgate.kafka.jvm.GuardedBy;
 import java.util.List;

@@ -24,7 +24,7 @@ public final class IdleVerifications {
         }
         for (TrackedLog log : logs) {
             if (log.size().verifications() > 0) {
-                log.removeVerifications(idleMs(policy), wallMs);
+                log.times().removeVerifications(idleMs(policy), wallMs);
             }
         }
     }

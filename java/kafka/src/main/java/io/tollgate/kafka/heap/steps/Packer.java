@@ -6,9 +6,10 @@ import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.MaxMinFairShare;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.LogPacking;
+import io.tollgate.kafka.heap.state.LogPacking.Packed;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
-import io.tollgate.kafka.heap.state.TrackedLog.Packed;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.StepReporter.Step;
@@ -62,14 +63,14 @@ public final class Packer {
         Packed packed = Packed.NOTHING;
         for (TrackedLog log : logs.open()) {
             if (log.size().unpackedEntries() > entriesInEachLog) {
-                packed = packed.and(log.pack(entriesInEachLog));
+                packed = packed.and(log.packing().pack(entriesInEachLog));
             }
         }
         return measured(packed);
     }
 
     /**
-     * Packs up to {@link TrackedLog#SLICE} entries of the caller's log, if the unpacked entries are
+     * Packs up to {@link LogPacking#SLICE} entries of the caller's log, if the unpacked entries are
      * far above their limit. A log that is loading packs only whole slices of that size, which is
      * much faster than packing single entries.
      *
@@ -77,8 +78,8 @@ public final class Packer {
      */
     public long assist(Plan plan, TrackedLog own) {
         long entries = own.size().unpackedEntries();
-        boolean waits = own.isLoading() && entries < TrackedLog.SLICE;
-        return waits ? 0 : assist(plan, own, Math.max(0, entries - TrackedLog.SLICE));
+        boolean waits = own.isLoading() && entries < LogPacking.SLICE;
+        return waits ? 0 : assist(plan, own, Math.max(0, entries - LogPacking.SLICE));
     }
 
     /**
@@ -96,7 +97,7 @@ public final class Packer {
             return 0;
         }
         long usedBytes = usage.all();
-        Packed packed = own.pack(keepEntries);
+        Packed packed = own.packing().pack(keepEntries);
         report(usedBytes, measured(packed));
         return packed.bytes();
     }

@@ -116,7 +116,7 @@ class RandomRecoveriesTest {
                 budget.events().added(log.in(budget), id);
             }
             log.in(budget).count();
-            log.in(budget).pack(0);
+            log.in(budget).packing().pack(0);
             assertTrue(budget.snapshots().write(log.in(budget), fileOf(++recovered, "snapshot"), true));
             assertEquals(ENTRIES, log.producerIds().size(), "entries after a segment");
             assertFalse(log.in(budget).hasFailed(), "the directory fails, although the heap has space");

@@ -76,7 +76,7 @@ public final class TinyBroker {
             entries.add(new PackedEntry(log.added++, (short) 0, PackedEntry.NONE, timeMs, PackedEntry.NONE, batches));
         }
         synchronized (log) {
-            tracked(log).addLoaded(List.of(), entries, List.of());
+            tracked(log).packing().addLoaded(List.of(), entries, List.of());
         }
     }
 

@@ -13,7 +13,7 @@ import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.heap.sim.TinyBroker;
-import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.LogPacking;
 import io.tollgate.kafka.pack.StoreException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -152,7 +152,7 @@ class MoverTest extends Simulation {
         for (long id = 1; id < 10 * BUDGET; id++) {
             replay(loading, id);
             // A load packs only whole slices.
-            assertBelow(MAX_BYTES + TrackedLog.SLICE * Limits.ENTRY_BYTES);
+            assertBelow(MAX_BYTES + LogPacking.SLICE * Limits.ENTRY_BYTES);
         }
         loading.open(budget);
         assertHasFirst(10 * BUDGET, loading);

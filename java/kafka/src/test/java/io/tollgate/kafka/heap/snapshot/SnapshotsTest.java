@@ -13,7 +13,7 @@ import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.LogOnDisk;
 import io.tollgate.kafka.heap.sim.Simulation;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
-import io.tollgate.kafka.heap.state.TrackedLog;
+import io.tollgate.kafka.heap.state.LogPacking;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.pack.DamagedException;
 import java.io.IOException;
@@ -207,7 +207,7 @@ class SnapshotsTest {
         machine.runFileTasks();
         start(mode);
         assertEquals(2 * Simulation.BUDGET, disk.log.entries());
-        assertTrue(disk.log.producers().unpackedCount() <= Simulation.UNPACKED + TrackedLog.SLICE);
+        assertTrue(disk.log.producers().unpackedCount() <= Simulation.UNPACKED + LogPacking.SLICE);
     }
 
     @ParameterizedTest

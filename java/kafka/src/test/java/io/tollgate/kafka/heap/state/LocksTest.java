@@ -30,10 +30,10 @@ class LocksTest {
         tracked.open(log, cause -> {});
         assertThrows(
                 AssertionError.class,
-                () -> tracked.addLoaded(List.of(), Entries.nonTransactionalOnes(0, 3), List.of()));
+                () -> tracked.packing().addLoaded(List.of(), Entries.nonTransactionalOnes(0, 3), List.of()));
         assertEquals(0, log.entries());
         synchronized (log) {
-            assertEquals(3, tracked.addLoaded(List.of(), Entries.nonTransactionalOnes(0, 3), List.of()));
+            assertEquals(3, tracked.packing().addLoaded(List.of(), Entries.nonTransactionalOnes(0, 3), List.of()));
         }
     }
 
@@ -43,11 +43,11 @@ class LocksTest {
         log.append(1, 0);
         tracked.count();
         CompletableFuture<?> other =
-                CompletableFuture.runAsync(() -> tracked.pack(0), task -> new Thread(task).start());
+                CompletableFuture.runAsync(() -> tracked.packing().pack(0), task -> new Thread(task).start());
         assertInstanceOf(
                 AssertionError.class,
                 assertThrows(ExecutionException.class, other::get).getCause());
-        assertEquals(1, tracked.pack(0).entries());
+        assertEquals(1, tracked.packing().pack(0).entries());
     }
 
     @Test

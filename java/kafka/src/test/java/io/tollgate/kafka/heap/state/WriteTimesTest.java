@@ -20,7 +20,9 @@ class WriteTimesTest extends Simulation {
     /** Returns the idle time of an entry whose batch has the log's first offset. */
     private long idleMs() {
         long[] batch = {0, 0, 0, 0};
-        return log.in(budget).idleMs(new PackedEntry(1, (short) 0, PackedEntry.NONE, 0, PackedEntry.NONE, batch));
+        return log.in(budget)
+                .times()
+                .idleMs(new PackedEntry(1, (short) 0, PackedEntry.NONE, 0, PackedEntry.NONE, batch));
     }
 
     @Test
@@ -44,9 +46,9 @@ class WriteTimesTest extends Simulation {
     void a_truncation_resets_the_idle_time_only_of_the_offsets_that_it_frees() {
         write(log, 2);
         idle(HOUR);
-        log.in(budget).truncated(1);
+        log.in(budget).times().truncated(1);
         assertEquals(HOUR, idleMs(), 2 * MINUTE);
-        log.in(budget).truncated(0);
+        log.in(budget).times().truncated(0);
         assertEquals(0, idleMs());
     }
 
