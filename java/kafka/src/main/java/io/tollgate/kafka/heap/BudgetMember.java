@@ -76,7 +76,7 @@ public final class BudgetMember implements AutoCloseable {
         beans.attribute("HeapNextStepSeconds", budget.forecaster::nextStepInSeconds);
         beans.attribute("DiskNextStepSeconds", budget.forecaster::fullDiskInSeconds);
         beans.attribute("Forgotten", budget.loads()::lost);
-        beans.attribute("BeyondStockLimit", () -> budget.dependence().exists() ? 1L : 0L);
+        beans.attribute("BeyondStockLimit", () -> budget.stockLimit.dependsOnAgent() ? 1L : 0L);
         beans.attribute("RemovalIdleSeconds", () -> Math.floorDiv(budget.removal.idleMs(), 1_000L));
         beans.attribute("RemovalHeapBytes", budget.stockLimit::removalHeapBytes);
         beans.removalAnswer(broker == null ? () -> RemovalCheck.CANNOT_TELL : budget.removalCheck::answer);

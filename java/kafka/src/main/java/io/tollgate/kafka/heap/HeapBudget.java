@@ -13,13 +13,13 @@ import io.tollgate.kafka.heap.snapshot.Disks;
 import io.tollgate.kafka.heap.snapshot.Mover;
 import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
-import io.tollgate.kafka.heap.snapshot.SnapshotShares;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.heap.snapshot.StoreFiles;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
@@ -71,7 +71,7 @@ public final class HeapBudget {
 
     private final Parts parts;
     private final Brokers brokers = new Brokers();
-    private final SnapshotShares shares = new SnapshotShares(stockLimit);
+    private final SnapshotShares shares;
     private final IdPacker ids;
     private final ResponseAllowance responses;
     private final IdWalks idWalks;
@@ -98,6 +98,7 @@ public final class HeapBudget {
         this.jvm = jvm;
         this.parts = parts;
         planner = new Planner(jvm, usage, parts, ForcedPacking::override, this::wake);
+        shares = new SnapshotShares(planner, usage, stockLimit);
         TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
         ClientCharges clientCharges = new ClientCharges();
         diagnostics = new HeapDiagnostics(jvm, planner, brokers, logs, usage, ledger, clientCharges, parts);
@@ -135,10 +136,10 @@ public final class HeapBudget {
                 cleanerBuffer,
                 this::wake,
                 faults);
-        snapshots = new Snapshots(jvm, planner, logs, usage, stockLimit, shares, disks, space);
+        snapshots = new Snapshots(jvm, logs, usage, stockLimit, shares, disks, space);
         loads = new SnapshotLoads(logs, usage, shares, disks, packer, mover, oldProducers, cleanerBuffer::hold);
-        removal = new RemovalEstimate(planner, logs, snapshots);
-        removalCheck = new RemovalCheck(jvm, planner, brokers, logs, stockLimit, dependence, faults::add);
+        removal = new RemovalEstimate(planner, logs, shares);
+        removalCheck = new RemovalCheck(jvm, planner, brokers, logs, stockLimit, faults::add);
         tick = new Tick(
                 jvm,
                 planner,

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.heap;
 
-import io.tollgate.kafka.heap.snapshot.SnapshotShares;
+import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.pack.ProducerMap;
 

@@ -3,7 +3,6 @@ package io.tollgate.kafka.heap.removal;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.removal.LogSurvey.Segment;
-import io.tollgate.kafka.heap.snapshot.Dependence;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
@@ -49,7 +48,6 @@ public final class RemovalCheck {
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final StockLimit stockLimit;
-    private final Dependence dependence;
     private final Consumer<Throwable> faults;
     private final SlowAnswer fromLogs;
     /** Only the thread of {@link #fromLogs} uses it. */
@@ -61,14 +59,12 @@ public final class RemovalCheck {
             Brokers brokers,
             TrackedLogs logs,
             StockLimit stockLimit,
-            Dependence dependence,
             Consumer<Throwable> faults) {
         this.jvm = jvm;
         this.planner = planner;
         this.brokers = brokers;
         this.logs = logs;
         this.stockLimit = stockLimit;
-        this.dependence = dependence;
         this.faults = faults;
         this.survey = new LogSurvey(jvm::secret);
         this.fromLogs = new SlowAnswer(this::readLogs, jvm::nowMs, PATIENCE_MS);
@@ -89,7 +85,7 @@ public final class RemovalCheck {
         }
         List<TrackedLog> open = List.copyOf(logs.open());
         long entries = open.stream().mapToLong(TrackedLog::entries).sum();
-        if (entries > 0 && (dependence.exists() || entries > stockLimit.safeEntries())) {
+        if (entries > 0 && (stockLimit.dependsOnAgent() || entries > stockLimit.safeEntries())) {
             return tooManyEntries(open);
         }
         return fromLogs.get().orElse("Unknown: the broker is still reading its logs. Ask again in a few minutes.");

@@ -97,15 +97,6 @@ public final class Dependence {
         }
     }
 
-    /** Whether the broker is beyond the stock limit, and only packing lets it hold its state. */
-    public boolean exists() {
-        return needsPackedEntries() || stockLimit.removalHeapBytes() > 0;
-    }
-
-    private boolean needsPackedEntries() {
-        return usage.packedEntries() > 0 && stockLimit.isExceeded();
-    }
-
     /** Lets the file thread bring the files up to date. Call it after the state was counted. */
     public synchronized void update() {
         boolean isCounted = planner.policy().isOn() && !brokers.isStarting();
@@ -115,7 +106,7 @@ public final class Dependence {
             mayCoordinate |= log.state().topic().equals(Coordinator.TOPIC);
         }
         long steps = (stockLimit.removalHeapBytes() + HEAP_STEP_BYTES - 1) / HEAP_STEP_BYTES;
-        Needs now = new Needs(needsPackedEntries(), steps * HEAP_STEP_BYTES);
+        Needs now = new Needs(stockLimit.needsPackedEntries(), steps * HEAP_STEP_BYTES);
         if (isCounted) {
             lines.update(!now.equals(Needs.NONE), jvm.windowMs(), jvm.nowMs());
         }

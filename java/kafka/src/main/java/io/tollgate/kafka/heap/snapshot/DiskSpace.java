@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.snapshot;
 import io.tollgate.kafka.heap.policy.DiskUse;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.state.Size;
+import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;

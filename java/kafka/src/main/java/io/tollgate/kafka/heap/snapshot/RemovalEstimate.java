@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.Size;
+import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.pack.PackedEntry;
@@ -31,7 +32,7 @@ public final class RemovalEstimate {
 
     private final Planner planner;
     private final TrackedLogs logs;
-    private final Snapshots snapshots;
+    private final SnapshotShares shares;
 
     /**
      * The latest estimate for each log that would lose entries. Only the background thread uses it.
@@ -44,10 +45,10 @@ public final class RemovalEstimate {
      */
     private volatile long idleMs;
 
-    public RemovalEstimate(Planner planner, TrackedLogs logs, Snapshots snapshots) {
+    public RemovalEstimate(Planner planner, TrackedLogs logs, SnapshotShares shares) {
         this.planner = planner;
         this.logs = logs;
-        this.snapshots = snapshots;
+        this.shares = shares;
     }
 
     /**
@@ -57,8 +58,8 @@ public final class RemovalEstimate {
     public void update(long nowMs) {
         Map<TrackedLog, Estimate> next = new HashMap<>();
         long minMs = Long.MAX_VALUE;
-        for (TrackedLog log : snapshots.keepsAll() ? List.<TrackedLog>of() : logs.open()) {
-            long keptEntries = snapshots.grant(log);
+        for (TrackedLog log : shares.keepsAll() ? List.<TrackedLog>of() : logs.open()) {
+            long keptEntries = shares.grant(log);
             if (keptEntries < log.entries()) {
                 Estimate estimate = estimate(log, keptEntries, nowMs);
                 next.put(log, estimate);
@@ -69,7 +70,7 @@ public final class RemovalEstimate {
         if (minMs != Long.MAX_VALUE) {
             idleMs = minMs;
         } else {
-            boolean isKnown = !snapshots.keepsAll() && logs.all().stream().noneMatch(TrackedLog::isLoading);
+            boolean isKnown = !shares.keepsAll() && logs.all().stream().noneMatch(TrackedLog::isLoading);
             idleMs = isKnown ? FORGETS_NOBODY : 0;
         }
     }
@@ -86,7 +87,7 @@ public final class RemovalEstimate {
     }
 
     public long idleMs() {
-        if (snapshots.keepsAll()) {
+        if (shares.keepsAll()) {
             return FORGETS_NOBODY;
         }
         // No write times are sampled while the budget is off.

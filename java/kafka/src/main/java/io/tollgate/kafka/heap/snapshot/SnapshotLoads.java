@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.snapshot;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.snapshot.LostFiles.Loss;
+import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;

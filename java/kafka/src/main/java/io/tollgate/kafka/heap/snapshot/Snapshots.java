@@ -1,9 +1,8 @@
 package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.ProducerState;
-import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Policy;
-import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLog.Stage;
@@ -37,7 +36,6 @@ public final class Snapshots {
     private static final double MIN_GRANT_USED = 0.75;
 
     private final Jvm jvm;
-    private final Planner planner;
     private final TrackedLogs logs;
     private final Usage usage;
     private final StockLimit stockLimit;
@@ -52,7 +50,6 @@ public final class Snapshots {
 
     public Snapshots(
             Jvm jvm,
-            Planner planner,
             TrackedLogs logs,
             Usage usage,
             StockLimit stockLimit,
@@ -60,7 +57,6 @@ public final class Snapshots {
             Disks disks,
             DiskSpace space) {
         this.jvm = jvm;
-        this.planner = planner;
         this.logs = logs;
         this.usage = usage;
         this.stockLimit = stockLimit;
@@ -81,14 +77,7 @@ public final class Snapshots {
 
     /** Whether the log has packed entries, or may get some under the current settings. */
     public boolean mayBePacked(TrackedLog log) {
-        return planner.latest(log.phase()).policy().allows(Capability.PACK)
-                || log.state().producers().packedCount() > 0;
-    }
-
-    /** Whether no snapshot needs to be split at present. */
-    boolean keepsAll() {
-        return !stockLimit.isExceeded()
-                || usage.packedEntries() == 0 && !planner.policy().allows(Capability.PACK);
+        return shares.mayBePacked(log);
     }
 
     public void tick(Policy policy) {
@@ -123,7 +112,7 @@ public final class Snapshots {
         ProducerMap<?> producers = state.producers();
         Stage stage = log.stage();
         log.count();
-        long maxEntries = stage == Stage.LOADING ? grantInLoad(log) : grant(log);
+        long maxEntries = stage == Stage.LOADING ? grantInLoad(log) : shares.grant(log);
         boolean isLost = log.folder().isLostAt(state.endOffset());
         if (producers.packedCount() == 0 && maxEntries >= producers.size() && !isLost) {
             return false;
@@ -223,14 +212,6 @@ public final class Snapshots {
         return new Selection(entries, maxEntries, log.times().writtenMs(jvm.wallMs()));
     }
 
-    /** Returns how many entries the snapshot of a loaded log may have. */
-    long grant(TrackedLog log) {
-        // A log that has been closed is no longer in the usage.
-        long uncounted = log.isOpen() ? 0 : log.state().producers().size();
-        boolean maySplit = mayBePacked(log) && stockLimit.isExceededWith(uncounted);
-        return maySplit ? Math.max(shares.grant(), log.state().openTransactions()) : Long.MAX_VALUE;
-    }
-
     /**
      * Returns how many entries the snapshot of a loading log may have. A recovery writes a new
      * snapshot for each segment, and Kafka deletes segments if those do not fit on the disk. So the
@@ -262,7 +243,7 @@ public final class Snapshots {
             return;
         }
         log.withLock(() -> {
-            long maxEntries = grant(log);
+            long maxEntries = shares.grant(log);
             if (!isLatestSuited(log, maxEntries)) {
                 replaceLatest(log, maxEntries);
             }

@@ -93,6 +93,16 @@ public final class StockLimit {
         return atStop != null ? atStop : stockBytes(furtherEntries) > limitBytes;
     }
 
+    /** Whether the broker is beyond the stock limit, and only packing lets it hold its state. */
+    public boolean dependsOnAgent() {
+        return needsPackedEntries() || removalHeapBytes() > 0;
+    }
+
+    /** Whether the broker has packed entries, and is beyond the stock limit. */
+    public boolean needsPackedEntries() {
+        return usage.packedEntries() > 0 && isExceeded();
+    }
+
     /** Returns the least heap that producer state would take without the agent, in bytes. */
     private long stockBytes(long furtherEntries) {
         // The smallest transactional ID takes about as much as the smallest entry.

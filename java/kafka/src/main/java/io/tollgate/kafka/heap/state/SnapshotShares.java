@@ -1,9 +1,8 @@
-package io.tollgate.kafka.heap.snapshot;
+package io.tollgate.kafka.heap.state;
 
+import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.MaxMinFairShare;
-import io.tollgate.kafka.heap.state.StockLimit;
-import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import java.util.Collection;
 
@@ -44,13 +43,17 @@ public final class SnapshotShares {
      */
     private static final int LISTED_DIVISOR = 4;
 
+    private final Planner planner;
+    private final Usage usage;
     private final StockLimit stockLimit;
     private volatile Limits limits;
 
     /** The number of entries at which the large logs are level, as of the latest update. */
     private volatile long fairShare = Long.MAX_VALUE;
 
-    public SnapshotShares(StockLimit stockLimit) {
+    public SnapshotShares(Planner planner, Usage usage, StockLimit stockLimit) {
+        this.planner = planner;
+        this.usage = usage;
         this.stockLimit = stockLimit;
     }
 
@@ -58,12 +61,12 @@ public final class SnapshotShares {
         limits = next;
     }
 
-    Limits limits() {
+    public Limits limits() {
         return limits;
     }
 
     /** Divides the budget between these logs. */
-    void update(Collection<TrackedLog> logs) {
+    public void update(Collection<TrackedLog> logs) {
         long[] entries = logs.stream().mapToLong(TrackedLog::entries).toArray();
         fairShare = MaxMinFairShare.of(entries, budgetEntries());
     }
@@ -72,14 +75,34 @@ public final class SnapshotShares {
         return limits.budget() / Limits.ENTRY_BYTES;
     }
 
+    /** Whether the log has packed entries, or may get some under the current settings. */
+    public boolean mayBePacked(TrackedLog log) {
+        return planner.latest(log.phase()).policy().allows(Capability.PACK)
+                || log.state().producers().packedCount() > 0;
+    }
+
+    /** Whether no snapshot needs to be split at present. */
+    public boolean keepsAll() {
+        return !stockLimit.isExceeded()
+                || usage.packedEntries() == 0 && !planner.policy().allows(Capability.PACK);
+    }
+
+    /** Returns how many entries the snapshot of a loaded log may have. */
+    public long grant(TrackedLog log) {
+        // A log that has been closed is no longer in the usage.
+        long uncounted = log.isOpen() ? 0 : log.state().producers().size();
+        boolean maySplit = mayBePacked(log) && stockLimit.isExceededWith(uncounted);
+        return maySplit ? Math.max(grant(), log.state().openTransactions()) : Long.MAX_VALUE;
+    }
+
     /** Returns the grant of each log that has been loaded. Open transactions may exceed it. */
-    long grant() {
+    private long grant() {
         long ofHeap = limits.refusalThreshold() / Limits.ENTRY_BYTES / MAX_GRANT_DIVISOR;
         return Math.min(Math.min(fairShare, ofHeap), MAX_GRANT);
     }
 
     /** Returns the grant of each log that is loading. */
-    long grantInLoad() {
+    public long grantInLoad() {
         return Math.min(grant(), budgetEntries() / LOAD_GRANT_DIVISOR);
     }
 
