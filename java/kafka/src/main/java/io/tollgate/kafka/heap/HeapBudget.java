@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.policy.ForcedPacking;
 import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.Policy;
@@ -15,13 +16,14 @@ import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
 import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.heap.snapshot.StoreFiles;
+import io.tollgate.kafka.heap.state.BackgroundThread;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.Coordinators;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.StockLimit;
-import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.ClientCharges;
 import io.tollgate.kafka.heap.steps.Forecaster;
@@ -32,9 +34,7 @@ import io.tollgate.kafka.heap.steps.Refuser;
 import io.tollgate.kafka.heap.steps.Sensors;
 import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.heap.steps.StepReporter;
-import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.jvm.Ticker;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.BooleanSupplier;
@@ -50,9 +50,9 @@ import java.util.function.BooleanSupplier;
 public final class HeapBudget {
     // These fields are package-private for BudgetMember and for tests.
     final Jvm jvm;
-    final Faults faults = new Faults();
-    final Usage usage = new Usage();
-    final StockLimit stockLimit = new StockLimit(usage);
+    final Faults faults;
+    final Usage usage;
+    final StockLimit stockLimit;
     final Planner planner;
     final Ledger ledger = new Ledger();
     final HeapDiagnostics diagnostics;
@@ -70,7 +70,8 @@ public final class HeapBudget {
     final Tick tick;
 
     private final Parts parts;
-    private final Brokers brokers = new Brokers();
+    private final Brokers brokers;
+    private final BackgroundThread thread;
     private final SnapshotShares shares;
     private final IdPacker ids;
     private final ResponseAllowance responses;
@@ -84,9 +85,6 @@ public final class HeapBudget {
     private final SnapshotLoads loads;
     private final CleanerBuffer cleanerBuffer;
 
-    @GuardedBy("this")
-    private volatile Ticker ticker;
-
     /**
      * Creates a budget that is off until {@link #configure} is called.
      *
@@ -97,53 +95,43 @@ public final class HeapBudget {
     public HeapBudget(Jvm jvm, Parts parts, OldProducers oldProducers, BooleanSupplier canPack) {
         this.jvm = jvm;
         this.parts = parts;
-        planner = new Planner(jvm, usage, parts, ForcedPacking::override, this::wake);
-        shares = new SnapshotShares(planner, usage, stockLimit);
-        TrackedLogs logs = new TrackedLogs(usage, jvm::pause);
+        HeapState heap = new HeapState(jvm, parts);
+        faults = heap.faults();
+        usage = heap.usage();
+        stockLimit = heap.stockLimit();
+        planner = heap.planner();
+        shares = heap.shares();
+        brokers = heap.brokers();
+        thread = heap.thread();
         ClientCharges clientCharges = new ClientCharges();
-        diagnostics = new HeapDiagnostics(jvm, planner, brokers, logs, usage, ledger, clientCharges, parts);
+        diagnostics = new HeapDiagnostics(heap, ledger, clientCharges);
         steps = new StepReporter(planner, diagnostics);
-        forecaster = new Forecaster(brokers, logs, diagnostics, steps);
-        coordinators = new Coordinators(brokers, logs, usage, this::wake, parts);
-        space = new DiskSpace(jvm, logs, usage, shares);
-        UsageCounter counter = new UsageCounter(jvm, brokers, logs, usage, coordinators, space, diagnostics);
-        packer = new Packer(jvm, planner, logs, usage, steps);
-        dependence = new Dependence(jvm, planner, brokers, logs, usage, stockLimit, space);
-        ids = new IdPacker(jvm, planner, usage, stockLimit, dependence, steps, faults, this::wake);
+        forecaster = new Forecaster(heap, diagnostics, steps);
+        coordinators = heap.coordinators();
+        space = new DiskSpace(heap);
+        UsageCounter counter = new UsageCounter(heap, space, diagnostics);
+        packer = new Packer(heap, steps);
+        dependence = new Dependence(heap, space);
+        ids = new IdPacker(heap, dependence, steps);
         responses = ResponseAllowance.ofFreeHeap(jvm, planner, usage, stockLimit);
-        idWalks = new IdWalks(jvm, stockLimit, responses, faults);
+        idWalks = new IdWalks(heap, responses);
         producerLists = new ProducerLists(shares, responses);
-        merger = new Merger(planner, logs, usage, stockLimit);
-        refuser = new Refuser(jvm, planner, brokers, usage, ledger, clientCharges, steps);
-        sensors = new Sensors(usage, jvm, steps, planner, parts);
-        disks = new Disks(jvm, planner, logs, space, canPack, faults::add);
-        storeFiles = new StoreFiles(jvm, space, faults::add);
-        mover = new Mover(jvm, planner, logs, usage, stockLimit, storeFiles, steps);
+        merger = new Merger(heap);
+        refuser = new Refuser(heap, ledger, clientCharges, steps);
+        sensors = new Sensors(heap, steps);
+        disks = new Disks(heap, space, canPack);
+        storeFiles = new StoreFiles(heap, space);
+        mover = new Mover(heap, storeFiles, steps);
         cleanerBuffer =
                 new CleanerBuffer(jvm, () -> planner.latest(Phase.LOADING).policy(), usage::allAsUnpacked);
         events = new LogEvents(
-                jvm,
-                planner,
-                logs,
-                usage,
-                packer,
-                mover,
-                refuser,
-                producerLists,
-                disks,
-                storeFiles,
-                oldProducers,
-                cleanerBuffer,
-                this::wake,
-                faults);
-        snapshots = new Snapshots(jvm, logs, usage, stockLimit, shares, disks, space);
-        loads = new SnapshotLoads(logs, usage, shares, disks, packer, mover, oldProducers, cleanerBuffer::hold);
-        removal = new RemovalEstimate(planner, logs, shares);
-        removalCheck = new RemovalCheck(jvm, planner, brokers, logs, stockLimit, faults::add);
+                heap, packer, mover, refuser, producerLists, disks, storeFiles, oldProducers, cleanerBuffer);
+        snapshots = new Snapshots(heap, disks, space);
+        loads = new SnapshotLoads(heap, disks, packer, mover, oldProducers, cleanerBuffer::hold);
+        removal = new RemovalEstimate(heap);
+        removalCheck = new RemovalCheck(heap);
         tick = new Tick(
-                jvm,
-                planner,
-                brokers,
+                heap,
                 counter,
                 packer,
                 ids,
@@ -176,7 +164,7 @@ public final class HeapBudget {
      */
     public synchronized void standBy(Settings settings) {
         if (brokers.isEmpty()) {
-            stopThread();
+            thread.stop();
             planner.standBy(settings);
             configured(settings);
         }
@@ -189,14 +177,11 @@ public final class HeapBudget {
                 Policy.stockLimit(settings, jvm.heapBytes(), jvm.workingBytes()),
                 new StockLimit.StockHeap(
                         jvm.heapBytes(), settings.kafka().cleanerBytes() + jvm.workingBytes(), loadLimits));
-        wake();
+        thread.wake();
     }
 
     public synchronized void startThread() {
-        if (ticker == null) {
-            ticker = jvm.startTicker(
-                    "tollgate-heap", () -> ForcedPacking.shorten(tick.run(), planner.policy()), faults::add);
-        }
+        thread.start(() -> ForcedPacking.shorten(tick.run(), planner.policy()));
     }
 
     /** Returns the access to the JVM's clocks and threads, which tests replace. */
@@ -230,7 +215,7 @@ public final class HeapBudget {
      */
     synchronized void stop() {
         snapshots.stop();
-        stopThread();
+        thread.stop();
     }
 
     /**
@@ -240,20 +225,6 @@ public final class HeapBudget {
     public synchronized void stopUnguarded() {
         if (brokers.isEmpty()) {
             snapshots.stop();
-        }
-    }
-
-    private void stopThread() {
-        if (ticker != null) {
-            ticker.close();
-            ticker = null;
-        }
-    }
-
-    private void wake() {
-        Ticker running = ticker;
-        if (running != null) {
-            running.wake();
         }
     }
 

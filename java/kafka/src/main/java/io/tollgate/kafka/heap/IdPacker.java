@@ -2,9 +2,12 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.KafkaStateManager;
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.heap.policy.ForcedPacking;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.snapshot.Dependence;
+import io.tollgate.kafka.heap.state.BackgroundThread;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.Usage;
@@ -44,7 +47,7 @@ public final class IdPacker implements IdMap.Owner {
     private final Dependence dependence;
     private final StepReporter steps;
     private final Faults faults;
-    private final Runnable wakeBackgroundThread;
+    private final BackgroundThread thread;
 
     private final Holds holds = new Holds();
     /** The maps that are served or loading, in the order of their loads. */
@@ -56,23 +59,15 @@ public final class IdPacker implements IdMap.Owner {
     /** The number of packed IDs after the latest tick. Only the background thread uses it. */
     private long reportedIds;
 
-    IdPacker(
-            Jvm jvm,
-            Planner planner,
-            Usage usage,
-            StockLimit stockLimit,
-            Dependence dependence,
-            StepReporter steps,
-            Faults faults,
-            Runnable wakeBackgroundThread) {
-        this.jvm = jvm;
-        this.planner = planner;
-        this.usage = usage;
-        this.stockLimit = stockLimit;
+    IdPacker(HeapState heap, Dependence dependence, StepReporter steps) {
+        this.jvm = heap.jvm();
+        this.planner = heap.planner();
+        this.usage = heap.usage();
+        this.stockLimit = heap.stockLimit();
         this.dependence = dependence;
         this.steps = steps;
-        this.faults = faults;
-        this.wakeBackgroundThread = wakeBackgroundThread;
+        this.faults = heap.faults();
+        this.thread = heap.thread();
     }
 
     /** Returns the map for a partition that begins to load. */
@@ -81,7 +76,7 @@ public final class IdPacker implements IdMap.Owner {
         tracked.add(new Tracked(new WeakReference<>(map), new WeakReference<>(manager.manager())));
         try {
             recount();
-            wakeBackgroundThread.run();
+            thread.wake();
         } catch (Throwable e) {
             // The load must go on, or the partition would have no coordinator.
             failed(e);
@@ -139,7 +134,7 @@ public final class IdPacker implements IdMap.Owner {
         }
         planner.check();
         if (hasBegun) {
-            wakeBackgroundThread.run();
+            thread.wake();
         }
         if (packsInAnyMode) {
             // A broker in mode off has no background thread that would note it.

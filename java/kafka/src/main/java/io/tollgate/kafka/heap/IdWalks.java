@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.broker.KafkaIdList;
 import io.tollgate.kafka.broker.KafkaStateManager;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.ids.IdExpiry;
 import io.tollgate.kafka.ids.IdMap;
@@ -27,11 +28,11 @@ public final class IdWalks {
     /** Kafka's managers with a pass under way. It is weak, because a shutdown drops their tasks. */
     private final Set<Object> expiring = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    IdWalks(Jvm jvm, StockLimit stockLimit, ResponseAllowance allowance, Faults faults) {
-        this.jvm = jvm;
-        this.stockLimit = stockLimit;
+    IdWalks(HeapState heap, ResponseAllowance allowance) {
+        this.jvm = heap.jvm();
+        this.stockLimit = heap.stockLimit();
         this.allowance = allowance;
-        this.faults = faults;
+        this.faults = heap.faults();
     }
 
     /** Begins a pass over a coordinator's packed IDs, unless one is under way. */

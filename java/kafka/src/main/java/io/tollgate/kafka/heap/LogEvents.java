@@ -8,6 +8,8 @@ import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.snapshot.Disks;
 import io.tollgate.kafka.heap.snapshot.Mover;
 import io.tollgate.kafka.heap.snapshot.StoreFiles;
+import io.tollgate.kafka.heap.state.BackgroundThread;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
@@ -49,16 +51,13 @@ public final class LogEvents implements TrackedLog.Listener {
     private final StoreFiles storeFiles;
     private final OldProducers oldProducers;
     private final CleanerBuffer cleanerBuffer;
-    private final Runnable wakeBackgroundThread;
+    private final BackgroundThread thread;
     private final Faults faults;
     /** The broker's total of packed entries when {@link #reportLoad} last wrote a message. */
     private final AtomicLong loggedEntries = new AtomicLong();
 
     LogEvents(
-            Jvm jvm,
-            Planner planner,
-            TrackedLogs logs,
-            Usage usage,
+            HeapState heap,
             Packer packer,
             Mover mover,
             Refuser refuser,
@@ -66,13 +65,11 @@ public final class LogEvents implements TrackedLog.Listener {
             Disks disks,
             StoreFiles storeFiles,
             OldProducers oldProducers,
-            CleanerBuffer cleanerBuffer,
-            Runnable wakeBackgroundThread,
-            Faults faults) {
-        this.jvm = jvm;
-        this.planner = planner;
-        this.logs = logs;
-        this.usage = usage;
+            CleanerBuffer cleanerBuffer) {
+        this.jvm = heap.jvm();
+        this.planner = heap.planner();
+        this.logs = heap.logs();
+        this.usage = heap.usage();
         this.packer = packer;
         this.mover = mover;
         this.refuser = refuser;
@@ -81,8 +78,8 @@ public final class LogEvents implements TrackedLog.Listener {
         this.storeFiles = storeFiles;
         this.oldProducers = oldProducers;
         this.cleanerBuffer = cleanerBuffer;
-        this.wakeBackgroundThread = wakeBackgroundThread;
-        this.faults = faults;
+        this.thread = heap.thread();
+        this.faults = heap.faults();
     }
 
     /** Prepares the disk for Kafka's load of the log in this directory. */
@@ -120,7 +117,7 @@ public final class LogEvents implements TrackedLog.Listener {
         disks.opened(log);
         reportLoad(log);
         if (log.size().entries() > 0) {
-            wakeBackgroundThread.run();
+            thread.wake();
         }
     }
 

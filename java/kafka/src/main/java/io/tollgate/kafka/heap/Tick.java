@@ -7,6 +7,7 @@ import io.tollgate.kafka.heap.snapshot.Mover;
 import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
 import io.tollgate.kafka.heap.snapshot.Snapshots;
 import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.steps.Forecaster;
 import io.tollgate.kafka.heap.steps.Merger;
@@ -52,9 +53,7 @@ final class Tick {
     private long sampledMs = Long.MIN_VALUE / 2;
 
     Tick(
-            Jvm jvm,
-            Planner planner,
-            Brokers brokers,
+            HeapState heap,
             UsageCounter counter,
             Packer packer,
             IdPacker ids,
@@ -69,9 +68,9 @@ final class Tick {
             Forecaster forecaster,
             OldProducers oldProducers,
             CleanerBuffer cleanerBuffer) {
-        this.jvm = jvm;
-        this.planner = planner;
-        this.brokers = brokers;
+        this.jvm = heap.jvm();
+        this.planner = heap.planner();
+        this.brokers = heap.brokers();
         this.counter = counter;
         this.packer = packer;
         this.ids = ids;

@@ -6,6 +6,7 @@ import io.tollgate.kafka.heap.policy.Tuning;
 import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Coordinators;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.RecentGrowth;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
@@ -45,19 +46,12 @@ final class UsageCounter {
     private long replicasReadMs = Long.MIN_VALUE / 2;
     private long disksReadMs = Long.MIN_VALUE / 2;
 
-    UsageCounter(
-            Jvm jvm,
-            Brokers brokers,
-            TrackedLogs logs,
-            Usage usage,
-            Coordinators coordinators,
-            DiskSpace space,
-            HeapDiagnostics diagnostics) {
-        this.jvm = jvm;
-        this.brokers = brokers;
-        this.logs = logs;
-        this.usage = usage;
-        this.coordinators = coordinators;
+    UsageCounter(HeapState heap, DiskSpace space, HeapDiagnostics diagnostics) {
+        this.jvm = heap.jvm();
+        this.brokers = heap.brokers();
+        this.logs = heap.logs();
+        this.usage = heap.usage();
+        this.coordinators = heap.coordinators();
         this.space = space;
         this.diagnostics = diagnostics;
     }

@@ -4,12 +4,14 @@ import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.removal.LogSurvey.Segment;
 import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -20,7 +22,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
-import java.util.function.Consumer;
 
 /**
  * Answers whether the agent can be removed from this broker. The answer begins with "Yes", "No" or
@@ -48,26 +49,20 @@ public final class RemovalCheck {
     private final Brokers brokers;
     private final TrackedLogs logs;
     private final StockLimit stockLimit;
-    private final Consumer<Throwable> faults;
+    private final Faults faults;
     private final SlowAnswer fromLogs;
     /** Only the thread of {@link #fromLogs} uses it. */
     private final LogSurvey survey;
 
-    public RemovalCheck(
-            Jvm jvm,
-            Planner planner,
-            Brokers brokers,
-            TrackedLogs logs,
-            StockLimit stockLimit,
-            Consumer<Throwable> faults) {
-        this.jvm = jvm;
-        this.planner = planner;
-        this.brokers = brokers;
-        this.logs = logs;
-        this.stockLimit = stockLimit;
-        this.faults = faults;
-        this.survey = new LogSurvey(jvm::secret);
-        this.fromLogs = new SlowAnswer(this::readLogs, jvm::nowMs, PATIENCE_MS);
+    public RemovalCheck(HeapState heap) {
+        this.jvm = heap.jvm();
+        this.planner = heap.planner();
+        this.brokers = heap.brokers();
+        this.logs = heap.logs();
+        this.stockLimit = heap.stockLimit();
+        this.faults = heap.faults();
+        this.survey = new LogSurvey(heap.jvm()::secret);
+        this.fromLogs = new SlowAnswer(this::readLogs, heap.jvm()::nowMs, PATIENCE_MS);
     }
 
     /** Returns the answer. It reads no log while the broker's state alone means no. */
@@ -116,7 +111,7 @@ public final class RemovalCheck {
         } catch (IOException e) {
             return "Unknown: a log cannot be read (" + e + ").";
         } catch (RuntimeException e) {
-            faults.accept(e);
+            faults.add(e);
             return "Unknown: an internal error.";
         }
     }

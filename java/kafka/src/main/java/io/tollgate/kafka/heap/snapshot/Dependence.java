@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -67,22 +68,15 @@ public final class Dependence {
     @GuardedBy("this")
     private final StockLimitLog lines = new StockLimitLog();
 
-    public Dependence(
-            Jvm jvm,
-            Planner planner,
-            Brokers brokers,
-            TrackedLogs logs,
-            Usage usage,
-            StockLimit stockLimit,
-            DiskSpace space) {
-        this.jvm = jvm;
-        this.planner = planner;
-        this.brokers = brokers;
-        this.logs = logs;
-        this.usage = usage;
-        this.stockLimit = stockLimit;
+    public Dependence(HeapState heap, DiskSpace space) {
+        this.jvm = heap.jvm();
+        this.planner = heap.planner();
+        this.brokers = heap.brokers();
+        this.logs = heap.logs();
+        this.usage = heap.usage();
+        this.stockLimit = heap.stockLimit();
         this.space = space;
-        windowBeganMs = jvm.nowMs();
+        windowBeganMs = heap.jvm().nowMs();
     }
 
     /** Notes that this broker was started in a way in which the agent cannot find its files. */

@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.heap.policy.DiskUse;
 import io.tollgate.kafka.heap.policy.Limits;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -78,11 +79,11 @@ public final class DiskSpace {
     @GuardedBy("this")
     private final Map<String, Disk> ofLogDirs = new HashMap<>();
 
-    public DiskSpace(Jvm jvm, TrackedLogs logs, Usage usage, SnapshotShares shares) {
-        this.jvm = jvm;
-        this.logs = logs;
-        this.usage = usage;
-        this.shares = shares;
+    public DiskSpace(HeapState heap) {
+        this.jvm = heap.jvm();
+        this.logs = heap.logs();
+        this.usage = heap.usage();
+        this.shares = heap.shares();
     }
 
     private Disk diskOf(Path directory) {

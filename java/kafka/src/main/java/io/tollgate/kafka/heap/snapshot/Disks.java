@@ -3,11 +3,13 @@ package io.tollgate.kafka.heap.snapshot;
 import io.tollgate.kafka.broker.Checkpoints;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.snapshot.DiskSpace.Reserve;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.log.Lasting;
 import io.tollgate.kafka.pack.PackedFileCleaner;
 import io.tollgate.kafka.pack.PackedFolder;
@@ -20,7 +22,6 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 
 /**
  * Maintains the <i>packed files</i>: the agent's files beside Kafka's producer snapshots, which
@@ -47,7 +48,7 @@ public final class Disks {
     private final TrackedLogs logs;
     private final DiskSpace space;
     private final BooleanSupplier canPack;
-    private final Consumer<Throwable> faults;
+    private final Faults faults;
     private final Set<TrackedLog> waiting = ConcurrentHashMap.newKeySet();
     private final Set<String> flagged = ConcurrentHashMap.newKeySet();
 
@@ -66,19 +67,13 @@ public final class Disks {
      *
      * @param canPack whether this Kafka version supports all hooks that packing needs
      */
-    public Disks(
-            Jvm jvm,
-            Planner planner,
-            TrackedLogs logs,
-            DiskSpace space,
-            BooleanSupplier canPack,
-            Consumer<Throwable> faults) {
-        this.jvm = jvm;
-        this.planner = planner;
-        this.logs = logs;
+    public Disks(HeapState heap, DiskSpace space, BooleanSupplier canPack) {
+        this.jvm = heap.jvm();
+        this.planner = heap.planner();
+        this.logs = heap.logs();
         this.space = space;
         this.canPack = canPack;
-        this.faults = faults;
+        this.faults = heap.faults();
     }
 
     /** Whether this broker's disks have held packed entries, in this run or an earlier one. */
@@ -209,7 +204,7 @@ public final class Disks {
         } catch (IOException e) {
             reportUncleaned(log.state(), e);
         } catch (RuntimeException e) {
-            faults.accept(e);
+            faults.add(e);
         }
         log.folder().measure();
     }
@@ -273,7 +268,7 @@ public final class Disks {
             try {
                 task.run();
             } catch (Throwable e) {
-                faults.accept(e);
+                faults.add(e);
             }
         });
     }

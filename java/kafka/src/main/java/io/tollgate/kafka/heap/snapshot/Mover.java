@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.snapshot;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.SizeLimit;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -46,19 +47,12 @@ public final class Mover {
     private final StoreFiles files;
     private final StepReporter steps;
 
-    public Mover(
-            Jvm jvm,
-            Planner planner,
-            TrackedLogs logs,
-            Usage usage,
-            StockLimit stockLimit,
-            StoreFiles files,
-            StepReporter steps) {
-        this.jvm = jvm;
-        this.planner = planner;
-        this.logs = logs;
-        this.usage = usage;
-        this.stockLimit = stockLimit;
+    public Mover(HeapState heap, StoreFiles files, StepReporter steps) {
+        this.jvm = heap.jvm();
+        this.planner = heap.planner();
+        this.logs = heap.logs();
+        this.usage = heap.usage();
+        this.stockLimit = heap.stockLimit();
         this.files = files;
         this.steps = steps;
     }

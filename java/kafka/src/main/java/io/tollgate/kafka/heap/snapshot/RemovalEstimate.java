@@ -1,5 +1,6 @@
 package io.tollgate.kafka.heap.snapshot;
 
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.heap.state.SnapshotShares;
@@ -45,10 +46,10 @@ public final class RemovalEstimate {
      */
     private volatile long idleMs;
 
-    public RemovalEstimate(Planner planner, TrackedLogs logs, SnapshotShares shares) {
-        this.planner = planner;
-        this.logs = logs;
-        this.shares = shares;
+    public RemovalEstimate(HeapState heap) {
+        this.planner = heap.planner();
+        this.logs = heap.logs();
+        this.shares = heap.shares();
     }
 
     /**

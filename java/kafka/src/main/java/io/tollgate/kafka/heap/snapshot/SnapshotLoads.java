@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.snapshot;
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.snapshot.LostFiles.Loss;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
@@ -70,23 +71,16 @@ public final class SnapshotLoads {
      * @param afterPart runs each time that a part of a snapshot was added to a log
      */
     public SnapshotLoads(
-            TrackedLogs logs,
-            Usage usage,
-            SnapshotShares shares,
-            Disks disks,
-            Packer packer,
-            Mover mover,
-            OldProducers oldProducers,
-            Runnable afterPart) {
-        this.logs = logs;
-        this.usage = usage;
-        this.shares = shares;
+            HeapState heap, Disks disks, Packer packer, Mover mover, OldProducers oldProducers, Runnable afterPart) {
+        this.logs = heap.logs();
+        this.usage = heap.usage();
+        this.shares = heap.shares();
         this.disks = disks;
         this.packer = packer;
         this.mover = mover;
         this.oldProducers = oldProducers;
         this.afterPart = afterPart;
-        this.reservations = new Reservations(usage, packer);
+        this.reservations = new Reservations(heap.usage(), packer);
     }
 
     /** Returns the number of packed entries that were on disk but could not be loaded. */

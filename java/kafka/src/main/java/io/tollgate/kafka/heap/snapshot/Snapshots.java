@@ -2,6 +2,7 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -48,19 +49,12 @@ public final class Snapshots {
     /** Whether {@link Disks#setPackedFlag} was called. Only the background thread uses it. */
     private boolean isFlagged;
 
-    public Snapshots(
-            Jvm jvm,
-            TrackedLogs logs,
-            Usage usage,
-            StockLimit stockLimit,
-            SnapshotShares shares,
-            Disks disks,
-            DiskSpace space) {
-        this.jvm = jvm;
-        this.logs = logs;
-        this.usage = usage;
-        this.stockLimit = stockLimit;
-        this.shares = shares;
+    public Snapshots(HeapState heap, Disks disks, DiskSpace space) {
+        this.jvm = heap.jvm();
+        this.logs = heap.logs();
+        this.usage = heap.usage();
+        this.stockLimit = heap.stockLimit();
+        this.shares = heap.shares();
         this.disks = disks;
         this.space = space;
     }

@@ -1,10 +1,12 @@
 package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.heap.snapshot.DiskSpace.Reserve;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.log.Lasting;
 import io.tollgate.kafka.pack.EntryStore;
 import io.tollgate.kafka.pack.RunMerge;
@@ -19,7 +21,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 
 /**
  * Writes and merges the files of the logs' {@link EntryStore}s, as far as the disks have space.
@@ -52,7 +53,7 @@ public final class StoreFiles {
 
     private final Jvm jvm;
     private final DiskSpace space;
-    private final Consumer<Throwable> faults;
+    private final Faults faults;
 
     /** The time of the latest failed write, for each blocked disk. */
     private final Map<String, Long> failedMs = new ConcurrentHashMap<>();
@@ -69,10 +70,10 @@ public final class StoreFiles {
     /** When the background thread has last counted the open files. */
     private long countedMs = Long.MIN_VALUE / 2;
 
-    public StoreFiles(Jvm jvm, DiskSpace space, Consumer<Throwable> faults) {
-        this.jvm = jvm;
+    public StoreFiles(HeapState heap, DiskSpace space) {
+        this.jvm = heap.jvm();
         this.space = space;
-        this.faults = faults;
+        this.faults = heap.faults();
     }
 
     public RunPool pool() {
@@ -209,7 +210,7 @@ public final class StoreFiles {
         } catch (Throwable e) {
             // A failed read has been reported already.
             if (!log.hasFailed()) {
-                faults.accept(e);
+                faults.add(e);
             }
         }
     }

@@ -4,12 +4,12 @@ import io.tollgate.kafka.config.Conditions;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.policy.ForcedPacking;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
-import java.util.function.UnaryOperator;
 
 /**
  * Keeps the current {@link Plan}, which says what to pack, move to disk and refuse. There is one
@@ -25,7 +25,6 @@ public final class Planner {
     private final Jvm jvm;
     private final Usage usage;
     private final Parts parts;
-    private final UnaryOperator<Plan> override;
     private final Runnable wakeBackgroundThread;
 
     @GuardedBy("this")
@@ -43,16 +42,11 @@ public final class Planner {
     @GuardedBy("this")
     private volatile Plan loading;
 
-    /**
-     * Creates a planner whose plans do nothing until it gets a broker's settings.
-     *
-     * @param override may replace each new plan, for tests
-     */
-    public Planner(Jvm jvm, Usage usage, Parts parts, UnaryOperator<Plan> override, Runnable wakeBackgroundThread) {
+    /** Creates a planner whose plans do nothing until it gets a broker's settings. */
+    public Planner(Jvm jvm, Usage usage, Parts parts, Runnable wakeBackgroundThread) {
         this.jvm = jvm;
         this.usage = usage;
         this.parts = parts;
-        this.override = override;
         this.wakeBackgroundThread = wakeBackgroundThread;
         use(
                 Settings.DEFAULTS,
@@ -116,8 +110,8 @@ public final class Planner {
 
     private void plan(Policy ofRunning, Policy ofLoading) {
         UsageSnapshot snapshot = usage.snapshot();
-        running = override.apply(Plan.of(ofRunning, snapshot));
-        loading = ofLoading.equals(ofRunning) ? running : override.apply(Plan.of(ofLoading, snapshot));
+        running = ForcedPacking.override(Plan.of(ofRunning, snapshot));
+        loading = ofLoading.equals(ofRunning) ? running : ForcedPacking.override(Plan.of(ofLoading, snapshot));
     }
 
     public Conditions conditions() {

@@ -11,6 +11,7 @@ import io.tollgate.kafka.heap.policy.Trend;
 import io.tollgate.kafka.heap.policy.Trend.Growth;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import java.util.EnumMap;
@@ -53,9 +54,9 @@ public final class Forecaster {
 
     private volatile Forecast latest = NONE;
 
-    public Forecaster(Brokers brokers, TrackedLogs logs, HeapDiagnostics diagnostics, StepReporter steps) {
-        this.brokers = brokers;
-        this.logs = logs;
+    public Forecaster(HeapState heap, HeapDiagnostics diagnostics, StepReporter steps) {
+        this.brokers = heap.brokers();
+        this.logs = heap.logs();
         this.steps = steps;
         this.log = new ForecastLog(diagnostics);
     }

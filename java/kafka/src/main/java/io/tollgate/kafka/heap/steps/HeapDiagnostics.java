@@ -11,6 +11,7 @@ import io.tollgate.kafka.heap.policy.Ledger;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.Projection.Forecast;
 import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.RecentGrowth;
 import io.tollgate.kafka.heap.state.Size;
@@ -88,23 +89,15 @@ public final class HeapDiagnostics {
      */
     private volatile long recentEntries;
 
-    public HeapDiagnostics(
-            Jvm jvm,
-            Planner planner,
-            Brokers brokers,
-            TrackedLogs logs,
-            Usage usage,
-            Ledger ledger,
-            ClientCharges clientCharges,
-            Parts parts) {
-        this.jvm = jvm;
-        this.planner = planner;
-        this.brokers = brokers;
-        this.logs = logs;
-        this.usage = usage;
+    public HeapDiagnostics(HeapState heap, Ledger ledger, ClientCharges clientCharges) {
+        this.jvm = heap.jvm();
+        this.planner = heap.planner();
+        this.brokers = heap.brokers();
+        this.logs = heap.logs();
+        this.usage = heap.usage();
         this.ledger = ledger;
         this.clientCharges = clientCharges;
-        this.parts = parts;
+        this.parts = heap.parts();
     }
 
     public void observe(Policy policy, long nowMs) {

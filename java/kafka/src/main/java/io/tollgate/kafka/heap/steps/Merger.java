@@ -3,6 +3,7 @@ package io.tollgate.kafka.heap.steps;
 import io.tollgate.kafka.broker.EndedTransactions;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -22,11 +23,11 @@ public final class Merger {
     private final Usage usage;
     private final StockLimit stockLimit;
 
-    public Merger(Planner planner, TrackedLogs logs, Usage usage, StockLimit stockLimit) {
-        this.planner = planner;
-        this.logs = logs;
-        this.usage = usage;
-        this.stockLimit = stockLimit;
+    public Merger(HeapState heap) {
+        this.planner = heap.planner();
+        this.logs = heap.logs();
+        this.usage = heap.usage();
+        this.stockLimit = heap.stockLimit();
     }
 
     /**

@@ -6,6 +6,7 @@ import io.tollgate.kafka.heap.policy.Limits;
 import io.tollgate.kafka.heap.policy.MaxMinFairShare;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.LogPacking;
 import io.tollgate.kafka.heap.state.LogPacking.Packed;
 import io.tollgate.kafka.heap.state.Planner;
@@ -28,11 +29,11 @@ public final class Packer {
     private final Usage usage;
     private final StepReporter steps;
 
-    public Packer(Jvm jvm, Planner planner, TrackedLogs logs, Usage usage, StepReporter steps) {
-        this.jvm = jvm;
-        this.planner = planner;
-        this.logs = logs;
-        this.usage = usage;
+    public Packer(HeapState heap, StepReporter steps) {
+        this.jvm = heap.jvm();
+        this.planner = heap.planner();
+        this.logs = heap.logs();
+        this.usage = heap.usage();
         this.steps = steps;
     }
 

@@ -11,6 +11,7 @@ import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.Usage;
@@ -42,22 +43,15 @@ public final class Refuser {
     private final RecentClients clients = new RecentClients();
     private final ChargedPartitions charged;
 
-    public Refuser(
-            Jvm jvm,
-            Planner planner,
-            Brokers brokers,
-            Usage usage,
-            Ledger ledger,
-            ClientCharges clientCharges,
-            StepReporter steps) {
-        this.jvm = jvm;
-        this.planner = planner;
-        this.brokers = brokers;
-        this.usage = usage;
+    public Refuser(HeapState heap, Ledger ledger, ClientCharges clientCharges, StepReporter steps) {
+        this.jvm = heap.jvm();
+        this.planner = heap.planner();
+        this.brokers = heap.brokers();
+        this.usage = heap.usage();
         this.ledger = ledger;
         this.clientCharges = clientCharges;
         this.steps = steps;
-        this.charged = new ChargedPartitions(jvm.secret());
+        this.charged = new ChargedPartitions(heap.jvm().secret());
     }
 
     /** Returns the milliseconds that a new producer must wait to add these entries, or 0. */

@@ -8,6 +8,7 @@ import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.StepReporter.Step;
@@ -48,12 +49,12 @@ public final class Sensors {
     private boolean isInRound;
     private long nextRoundMs = Long.MIN_VALUE;
 
-    public Sensors(Usage usage, Jvm jvm, StepReporter steps, Planner planner, Parts parts) {
-        this.usage = usage;
-        this.jvm = jvm;
+    public Sensors(HeapState heap, StepReporter steps) {
+        this.usage = heap.usage();
+        this.jvm = heap.jvm();
         this.steps = steps;
-        this.planner = planner;
-        this.parts = parts;
+        this.planner = heap.planner();
+        this.parts = heap.parts();
     }
 
     public void watch(QuotaSensors sensors) {

@@ -1,8 +1,5 @@
-package io.tollgate.kafka.heap;
+package io.tollgate.kafka.heap.policy;
 
-import io.tollgate.kafka.heap.policy.Plan;
-import io.tollgate.kafka.heap.policy.Policy;
-import io.tollgate.kafka.heap.policy.SizeLimit;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -10,7 +7,7 @@ import java.util.concurrent.ThreadLocalRandom;
  * overrides the limit on unpacked entries, and runs the background thread more often. Otherwise it
  * changes nothing.
  */
-final class ForcedPacking {
+public final class ForcedPacking {
     /** The bytes of entries that may stay unpacked, whatever the budget. Null outside tests. */
     private static final Long UNPACKED_BYTES = Long.getLong("tollgate.test.unpacked.bytes");
 
@@ -24,7 +21,7 @@ final class ForcedPacking {
 
     private ForcedPacking() {}
 
-    static Plan override(Plan plan) {
+    public static Plan override(Plan plan) {
         if (UNPACKED_BYTES == null) {
             return plan;
         }
@@ -41,15 +38,15 @@ final class ForcedPacking {
     }
 
     /** Whether each finished transactional ID is packed, whatever the budget. */
-    static boolean packsAll() {
+    public static boolean packsAll() {
         return UNPACKED_BYTES != null;
     }
 
-    static boolean retiresNow() {
+    public static boolean retiresNow() {
         return RETIRES && ThreadLocalRandom.current().nextBoolean();
     }
 
-    static long shorten(long pauseMs, Policy policy) {
+    public static long shorten(long pauseMs, Policy policy) {
         return UNPACKED_BYTES != null && policy.isOn() ? Math.min(pauseMs, TICK_MS) : pauseMs;
     }
 }
