@@ -7,10 +7,12 @@ import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.policy.UsageSnapshot;
 import io.tollgate.kafka.heap.removal.RemovalCheck;
-import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
+import io.tollgate.kafka.heap.snapshot.StoreFiles;
+import io.tollgate.kafka.heap.state.Planner;
+import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.Usage;
-import io.tollgate.kafka.heap.steps.StepMessages;
-import io.tollgate.kafka.log.AgentLog;
+import io.tollgate.kafka.heap.steps.BrokerNotes.GuardedBroker;
+import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
 import io.tollgate.kafka.report.Suspect;
@@ -24,6 +26,10 @@ import java.util.function.UnaryOperator;
  */
 public final class BudgetMember implements AutoCloseable {
     private final HeapBudget budget;
+    private final Planner planner;
+    private final Usage usage;
+    private final Explainer explainer;
+    private final HeapDiagnostics diagnostics;
     /** The broker, or null if its Kafka version does not support the heap budget. */
     private final GuardedBroker broker;
 
@@ -39,52 +45,58 @@ public final class BudgetMember implements AutoCloseable {
      */
     public BudgetMember(Context context, HeapBudget budget, HeapAdapter adapter, UnaryOperator<String> newIds) {
         this.budget = budget;
+        this.planner = budget.heap.planner();
+        this.usage = budget.heap.usage();
+        this.explainer = budget.explainer;
+        this.diagnostics = explainer.diagnostics();
         this.broker = adapter == null ? null : new GuardedBroker(adapter, newIds);
         long maxThrottleMs = context.settings().whole(Setting.MAX_THROTTLE);
-        this.guard = new HeapGuard(budget.planner, budget.coordinators, budget.refuser, adapter, maxThrottleMs);
+        this.guard = budget.newGuard(adapter, maxThrottleMs);
         addAttributes(context.beans());
     }
 
     private void addAttributes(Beans beans) {
-        beans.attribute(
-                "HeapBudgetBytes", () -> budget.planner.policy().limits().budget());
-        beans.attribute("HeapUsedBytes", () -> budget.planner.policy().isOn() ? budget.usage.all() : 0);
-        beans.attribute("HeapLimitPercent", () -> budget.diagnostics.gauge().percent());
-        beans.attribute("DiskLimitPercent", budget.diagnostics::diskPercent);
+        StockLimit stockLimit = budget.heap.stockLimit();
+        StoreFiles storeFiles = budget.keeper.storage().storeFiles();
+        beans.attribute("HeapBudgetBytes", () -> planner.policy().limits().budget());
+        beans.attribute("HeapUsedBytes", () -> planner.policy().isOn() ? usage.all() : 0);
+        beans.attribute("HeapLimitPercent", () -> diagnostics.gauge().percent());
+        beans.attribute("DiskLimitPercent", diagnostics::diskPercent);
         beans.attribute("UnpackedBytes", () -> snapshot().current().of(Kind.UNPACKED));
         beans.attribute("TransactionBytes", () -> snapshot().current().of(Kind.TRANSACTIONS));
         beans.attribute("TransactionalIdBytes", () -> snapshot().current().of(Kind.TRANSACTIONAL_IDS));
         beans.attribute("HeapFailoverBytes", () -> snapshot().failoverBytes());
-        beans.attribute("HeapTopKind", budget.diagnostics::topKind);
-        beans.attribute("HeapTopTopic", budget.diagnostics::topTopic);
-        beans.attribute("HeapTopClient", budget.diagnostics::topClient);
-        beans.attribute("HeapTopSource", budget.diagnostics::topSource);
-        beans.attribute("HeapFix", budget.diagnostics::fix);
-        beans.attribute("PackedEntries", budget.usage::packedEntries);
-        beans.attribute("PackedTransactionalIds", () -> budget.usage.ids().packed());
-        beans.attribute("PackedBytes", budget.usage::packed);
-        beans.attribute("StoredEntries", budget.usage::storedEntries);
-        beans.attribute("StoreBytes", budget.usage::storeBytes);
-        beans.attribute("StoreWrittenBytes", budget.storeFiles::writtenBytes);
-        beans.attribute("StoreBlocked", () -> budget.storeFiles.isBlocked() ? 1L : 0L);
+        beans.attribute("HeapTopKind", diagnostics::topKind);
+        beans.attribute("HeapTopTopic", diagnostics::topTopic);
+        beans.attribute("HeapTopClient", diagnostics::topClient);
+        beans.attribute("HeapTopSource", diagnostics::topSource);
+        beans.attribute("HeapFix", diagnostics::fix);
+        beans.attribute("PackedEntries", usage::packedEntries);
+        beans.attribute("PackedTransactionalIds", () -> usage.ids().packed());
+        beans.attribute("PackedBytes", usage::packed);
+        beans.attribute("StoredEntries", usage::storedEntries);
+        beans.attribute("StoreBytes", usage::storeBytes);
+        beans.attribute("StoreWrittenBytes", storeFiles::writtenBytes);
+        beans.attribute("StoreBlocked", () -> storeFiles.isBlocked() ? 1L : 0L);
         beans.attribute("PackedFileBytes", budget.disks()::bytes);
-        beans.attribute("DiskBytes", budget.usage::diskBytes);
-        beans.attribute("Unpacked", budget.usage::unpacks);
-        beans.attribute("HeapStep", budget.steps::highest);
-        beans.attribute("HeapStepTaken", budget.steps::highestTaken);
-        beans.attribute("HeapNextStep", budget.forecaster::nextStep);
-        beans.attribute("HeapNextStepSeconds", budget.forecaster::nextStepInSeconds);
-        beans.attribute("DiskNextStepSeconds", budget.forecaster::fullDiskInSeconds);
+        beans.attribute("DiskBytes", usage::diskBytes);
+        beans.attribute("Unpacked", usage::unpacks);
+        beans.attribute("HeapStep", explainer.steps()::highest);
+        beans.attribute("HeapStepTaken", explainer.steps()::highestTaken);
+        beans.attribute("HeapNextStep", explainer.forecaster()::nextStep);
+        beans.attribute("HeapNextStepSeconds", explainer.forecaster()::nextStepInSeconds);
+        beans.attribute("DiskNextStepSeconds", explainer.forecaster()::fullDiskInSeconds);
         beans.attribute("Forgotten", budget.loads()::lost);
-        beans.attribute("BeyondStockLimit", () -> budget.stockLimit.dependsOnAgent() ? 1L : 0L);
-        beans.attribute("RemovalIdleSeconds", () -> Math.floorDiv(budget.removal.idleMs(), 1_000L));
-        beans.attribute("RemovalHeapBytes", budget.stockLimit::removalHeapBytes);
-        beans.removalAnswer(broker == null ? () -> RemovalCheck.CANNOT_TELL : budget.removalCheck::answer);
+        beans.attribute("BeyondStockLimit", () -> stockLimit.dependsOnAgent() ? 1L : 0L);
+        beans.attribute(
+                "RemovalIdleSeconds", () -> Math.floorDiv(explainer.removal().idleMs(), 1_000L));
+        beans.attribute("RemovalHeapBytes", stockLimit::removalHeapBytes);
+        beans.removalAnswer(broker == null ? () -> RemovalCheck.CANNOT_TELL : explainer.removalCheck()::answer);
         beans.attribute("HeapRefusals", guard::refusalsDecided);
         beans.attribute("RefusedForHeap", guard::refusalsSent);
         beans.attribute("HeapSharedAccounts", budget.ledger::sharedAccountUses);
-        beans.attribute("ClientSensorBytes", () -> budget.usage.current(Kind.SENSORS));
-        beans.attribute("ExpiredClientSensors", budget.sensors::expired);
+        beans.attribute("ClientSensorBytes", () -> usage.current(Kind.SENSORS));
+        beans.attribute("ExpiredClientSensors", budget.keeper.steps().sensors()::expired);
     }
 
     /**
@@ -92,7 +104,7 @@ public final class BudgetMember implements AutoCloseable {
      * updates the counts then.
      */
     private UsageSnapshot snapshot() {
-        return (budget.planner.policy().isOn() ? budget.usage : new Usage()).snapshot();
+        return (planner.policy().isOn() ? usage : new Usage()).snapshot();
     }
 
     /** Returns the guard that this broker's requests ask before they add producer state. */
@@ -105,9 +117,9 @@ public final class BudgetMember implements AutoCloseable {
      * the broker packs entries, or if its user has brought many new producer IDs.
      */
     public Optional<Suspect> possibleLeak(Predicate<String> hasManyIds) {
-        return budget.diagnostics
+        return diagnostics
                 .topClientOfEntries()
-                .filter(suspect -> budget.usage.packedEntries() > 0 || hasManyIds.test(suspect.user()));
+                .filter(suspect -> usage.packedEntries() > 0 || hasManyIds.test(suspect.user()));
     }
 
     public void start(Settings settings) {
@@ -116,7 +128,7 @@ public final class BudgetMember implements AutoCloseable {
         } else {
             budget.join(broker);
             budget.configure(settings);
-            warnIfUnbounded(budget.planner.policy());
+            explainer.heapLog().warnIfUnbounded(planner.policy());
             budget.startThread();
         }
     }
@@ -125,30 +137,14 @@ public final class BudgetMember implements AutoCloseable {
         if (broker == null) {
             return;
         }
-        Policy before = budget.planner.policy();
+        Policy before = planner.policy();
         budget.configure(settings);
-        Policy after = budget.planner.policy();
-        if (!after.limits().equals(before.limits())) {
-            AgentLog.notice(
-                    after.isOn()
-                            ? "Tollgate's heap budget is now "
-                                    + StepMessages.megabytes(after.limits().budget())
-                            : "Tollgate's heap budget is now off, so producer state can fill the heap");
-            warnIfUnbounded(after);
-        }
-    }
-
-    private void warnIfUnbounded(Policy policy) {
-        if (policy.limits().ceiling() >= budget.jvm.heapBytes()) {
-            AgentLog.warn("Tollgate's heap budget is too large: the heap would be full before refusals take effect,"
-                    + " so a flood can still run this broker out of memory. Lower " + Setting.HEAP_SHARE.key
-                    + ", or remove it");
-        }
+        explainer.heapLog().changed(before, planner.policy());
     }
 
     /** Returns the number of unexpected exceptions in the heap budget's code. */
     public long faults() {
-        return budget.faults.count();
+        return budget.heap.faults().count();
     }
 
     @Override

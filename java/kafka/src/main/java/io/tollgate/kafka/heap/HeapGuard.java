@@ -5,17 +5,16 @@ import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.config.Capability;
-import io.tollgate.kafka.heap.policy.Gauge;
 import io.tollgate.kafka.heap.policy.NewEntries;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Requester;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.steps.Refuser;
-import io.tollgate.kafka.heap.steps.StepMessages;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 
 /**
  * The entry point where one broker's requests ask whether they may add producer state. {@link
@@ -42,16 +41,24 @@ public final class HeapGuard {
     private final HeapAdapter adapter;
 
     private final long maxThrottleMs;
+    private final Supplier<String> gauge;
     private final AtomicLong refusalsDecided = new AtomicLong();
 
     private final AtomicLong refusalsSent = new AtomicLong();
 
-    HeapGuard(Planner planner, Coordinators coordinators, Refuser refuser, HeapAdapter adapter, long maxThrottleMs) {
+    HeapGuard(
+            Planner planner,
+            Coordinators coordinators,
+            Refuser refuser,
+            HeapAdapter adapter,
+            long maxThrottleMs,
+            Supplier<String> gauge) {
         this.planner = planner;
         this.coordinators = coordinators;
         this.refuser = refuser;
         this.adapter = adapter;
         this.maxThrottleMs = maxThrottleMs;
+        this.gauge = gauge;
     }
 
     /**
@@ -172,7 +179,7 @@ public final class HeapGuard {
 
     /** Returns how close producer state is to its limit, as a phrase for a warning. */
     public String describeGauge() {
-        return "producer state is " + StepMessages.gauge(Gauge.of(planner.outlook()));
+        return gauge.get();
     }
 
     long refusalsDecided() {

@@ -8,18 +8,15 @@ import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.snapshot.Dependence;
 import io.tollgate.kafka.heap.state.BackgroundThread;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.Usage;
-import io.tollgate.kafka.heap.steps.StepReporter;
 import io.tollgate.kafka.ids.Holds;
 import io.tollgate.kafka.ids.IdForm;
 import io.tollgate.kafka.ids.IdMap;
 import io.tollgate.kafka.ids.IdTotals;
-import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
-import io.tollgate.kafka.log.Lasting;
 import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -40,12 +37,11 @@ public final class IdPacker implements IdMap.Owner {
     /** A map and its coordinator. They are weak, because no tick drops them in mode off. */
     private record Tracked(WeakReference<IdMap> map, WeakReference<Object> manager) {}
 
-    private final Jvm jvm;
     private final Planner planner;
     private final Usage usage;
     private final StockLimit stockLimit;
     private final Dependence dependence;
-    private final StepReporter steps;
+    private final KeepListener listener;
     private final Faults faults;
     private final BackgroundThread thread;
 
@@ -53,19 +49,17 @@ public final class IdPacker implements IdMap.Owner {
     /** The maps that are served or loading, in the order of their loads. */
     private final List<Tracked> tracked = new CopyOnWriteArrayList<>();
 
-    private final Lasting againstMode = new Lasting();
     private volatile boolean packs;
     private volatile boolean packsInAnyMode;
     /** The number of packed IDs after the latest tick. Only the background thread uses it. */
     private long reportedIds;
 
-    IdPacker(HeapState heap, Dependence dependence, StepReporter steps) {
-        this.jvm = heap.jvm();
+    IdPacker(HeapState heap, KeepListener listener, Dependence dependence) {
         this.planner = heap.planner();
         this.usage = heap.usage();
         this.stockLimit = heap.stockLimit();
         this.dependence = dependence;
-        this.steps = steps;
+        this.listener = listener;
         this.faults = heap.faults();
         this.thread = heap.thread();
     }
@@ -140,10 +134,8 @@ public final class IdPacker implements IdMap.Owner {
             // A broker in mode off has no background thread that would note it.
             dependence.idsHaveGrown();
         }
-        if (packsInAnyMode && usage.ids().packed() > 0 && againstMode.isNews(jvm.nowMs())) {
-            AgentLog.warn("Tollgate packs transactional IDs in spite of its settings, because those in"
-                    + " __transaction_state would fill the heap. That loses nothing."
-                    + " Set producer.id.quota.mode = pack");
+        if (packsInAnyMode && usage.ids().packed() > 0) {
+            listener.packedIdsAgainstMode();
         }
     }
 
@@ -180,7 +172,7 @@ public final class IdPacker implements IdMap.Owner {
         long newlyPacked = usage.ids().packed() - reportedIds;
         reportedIds += newlyPacked;
         if (policy.allows(Capability.PACK) ? newlyPacked > 0 : isOverBudget(policy)) {
-            steps.packedIds(Math.max(0, newlyPacked), jvm.nowMs());
+            listener.packedIds(Math.max(0, newlyPacked));
         }
         return count == MAX_IDS_PER_TICK;
     }

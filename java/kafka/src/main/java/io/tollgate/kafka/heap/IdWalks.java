@@ -3,13 +3,11 @@ package io.tollgate.kafka.heap;
 import io.tollgate.kafka.broker.KafkaIdList;
 import io.tollgate.kafka.broker.KafkaStateManager;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.ids.IdExpiry;
 import io.tollgate.kafka.ids.IdMap;
-import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
-import io.tollgate.kafka.log.Lasting;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
@@ -20,16 +18,15 @@ public final class IdWalks {
     /** The pause between two rounds of an expiry, in milliseconds. */
     private static final long ROUND_PAUSE_MS = 20;
 
-    private final Jvm jvm;
     private final StockLimit stockLimit;
     private final ResponseAllowance allowance;
     private final Faults faults;
-    private final Lasting shortened = new Lasting();
+    private final KeepListener listener;
     /** Kafka's managers with a pass under way. It is weak, because a shutdown drops their tasks. */
     private final Set<Object> expiring = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
-    IdWalks(HeapState heap, ResponseAllowance allowance) {
-        this.jvm = heap.jvm();
+    IdWalks(HeapState heap, KeepListener listener, ResponseAllowance allowance) {
+        this.listener = listener;
         this.stockLimit = heap.stockLimit();
         this.allowance = allowance;
         this.faults = heap.faults();
@@ -61,9 +58,8 @@ public final class IdWalks {
         try {
             KafkaIdList list = new KafkaIdList(manager, filters, stockLimit.listBytes(), allowance::take);
             Object response = list.build();
-            if (!list.isComplete() && shortened.isNews(jvm.nowMs())) {
-                AgentLog.warn("Tollgate shortens a response to ListTransactions, which would fill the heap. It has all"
-                        + " open transactions, but not all finished ones. Filter by state, producer ID or name");
+            if (!list.isComplete()) {
+                listener.shortenedIdList();
             }
             return response;
         } catch (Throwable e) {

@@ -5,27 +5,22 @@ import io.tollgate.kafka.broker.SlicedRecords;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.heap.policy.Plan;
-import io.tollgate.kafka.heap.snapshot.Disks;
-import io.tollgate.kafka.heap.snapshot.Mover;
-import io.tollgate.kafka.heap.snapshot.StoreFiles;
+import io.tollgate.kafka.heap.snapshot.CleanerBuffer;
+import io.tollgate.kafka.heap.snapshot.Storage;
 import io.tollgate.kafka.heap.state.BackgroundThread;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.Packer;
-import io.tollgate.kafka.heap.steps.Refuser;
-import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.pack.ProducerMap;
 import io.tollgate.kafka.pack.RunPool;
-import io.tollgate.kafka.seen.OldProducers;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -38,54 +33,42 @@ import java.util.function.Function;
  * replicated can fill the heap faster than that thread frees it. Then the thread that adds the
  * entries <i>assists</i>: it packs and moves entries too.
  */
-public final class LogEvents implements TrackedLog.Listener {
+public final class LogEvents implements TrackedLog.Callbacks {
     private final Jvm jvm;
     private final Planner planner;
     private final TrackedLogs logs;
     private final Usage usage;
-    private final Packer packer;
-    private final Mover mover;
-    private final Refuser refuser;
-    private final ProducerLists lists;
-    private final Disks disks;
-    private final StoreFiles storeFiles;
-    private final OldProducers oldProducers;
-    private final CleanerBuffer cleanerBuffer;
     private final BackgroundThread thread;
     private final Faults faults;
-    /** The broker's total of packed entries when {@link #reportLoad} last wrote a message. */
-    private final AtomicLong loggedEntries = new AtomicLong();
+    private final KeepListener listener;
+    private final Packer packer;
+    private final Storage storage;
+    private final ProducerLists lists;
+    private final CleanerBuffer cleanerBuffer;
 
     LogEvents(
             HeapState heap,
+            KeepListener listener,
             Packer packer,
-            Mover mover,
-            Refuser refuser,
+            Storage storage,
             ProducerLists lists,
-            Disks disks,
-            StoreFiles storeFiles,
-            OldProducers oldProducers,
             CleanerBuffer cleanerBuffer) {
         this.jvm = heap.jvm();
         this.planner = heap.planner();
         this.logs = heap.logs();
         this.usage = heap.usage();
-        this.packer = packer;
-        this.mover = mover;
-        this.refuser = refuser;
-        this.lists = lists;
-        this.disks = disks;
-        this.storeFiles = storeFiles;
-        this.oldProducers = oldProducers;
-        this.cleanerBuffer = cleanerBuffer;
         this.thread = heap.thread();
         this.faults = heap.faults();
+        this.listener = listener;
+        this.packer = packer;
+        this.storage = storage;
+        this.lists = lists;
+        this.cleanerBuffer = cleanerBuffer;
     }
 
     /** Prepares the disk for Kafka's load of the log in this directory. */
     public void willLoad(Path directory) {
-        storeFiles.willLoad(directory);
-        disks.willLoad(directory);
+        storage.willLoad(directory);
     }
 
     /**
@@ -110,35 +93,18 @@ public final class LogEvents implements TrackedLog.Listener {
             return;
         }
         logs.opened(log, lock, failDirectory);
-        oldProducers.opened(log);
+        listener.logOpened(log);
         packer.assistAfterLoad(planner.current(Phase.LOADING), log);
-        mover.assistAfterLoad(log);
-        storeFiles.opened(log);
-        disks.opened(log);
-        reportLoad(log);
+        storage.opened(log);
+        listener.logSettled(log);
         if (log.size().entries() > 0) {
             thread.wake();
         }
     }
 
-    /**
-     * Writes a message that a partition was loaded with packed entries. A broker has thousands of
-     * partitions, so the next message comes only when its total of packed entries has grown
-     * tenfold.
-     */
-    private void reportLoad(TrackedLog log) {
-        long logged = loggedEntries.get();
-        long all = usage.packedEntries();
-        if (log.size().packedEntries() > 0 && all >= 10 * logged && loggedEntries.compareAndSet(logged, all)) {
-            AgentLog.info("Tollgate has loaded " + log.size().packedEntries() + " packed entries of "
-                    + log.state().topic() + "-" + log.state().partition() + ". So far the broker has " + all + ", in "
-                    + StepMessages.megabytes(usage.packed()) + " of heap. PackedEntries in JMX has the final count");
-        }
-    }
-
     public void closed(TrackedLog log) {
         logs.closed(log);
-        oldProducers.closed(log);
+        listener.logClosed(log);
     }
 
     /** Handles the truncation of a log. The caller holds the log's lock. */
@@ -149,8 +115,8 @@ public final class LogEvents implements TrackedLog.Listener {
     }
 
     /**
-     * Handles an entry that Kafka has added to a log. It updates the usage, attributes the entry to
-     * its client, and assists if the background thread is behind.
+     * Handles an entry that Kafka has added to a log. It updates the usage, tells the listener,
+     * and assists if the background thread is behind.
      *
      * <p>The caller must hold the log's lock, unless the log is still loading. That lock keeps the
      * agent from packing an entry between Kafka's lookup of it and Kafka's change to it.
@@ -158,17 +124,16 @@ public final class LogEvents implements TrackedLog.Listener {
     public void added(TrackedLog log, long producerId) {
         assert log.mayChange();
         Plan plan = planner.current(log.phase());
-        if (!oldProducers.isOn() && !plan.policy().isOn()) {
+        if (!listener.wantsEntries() && !plan.policy().isOn()) {
             return;
         }
         logs.touch(log);
         long entries = log.countAdded();
-        oldProducers.added(log, producerId);
+        listener.entryAdded(log, producerId);
         if (!plan.policy().isOn() || entries == 0) {
             return;
         }
         usage.addEntries(entries);
-        refuser.chargeEntry(log, producerId);
         assist(plan, log);
         if (log.isLoading()) {
             cleanerBuffer.hold();
@@ -177,7 +142,7 @@ public final class LogEvents implements TrackedLog.Listener {
 
     private void assist(Plan plan, TrackedLog log) {
         if (packer.assist(plan, log) > 0) {
-            mover.assist(log);
+            storage.mover().assist(log);
         }
     }
 
@@ -215,17 +180,21 @@ public final class LogEvents implements TrackedLog.Listener {
 
     @Override
     public RunPool runPool() {
-        return storeFiles.pool();
+        return storage.storeFiles().pool();
+    }
+
+    @Override
+    public void storeFailed(TrackedLog log, IOException cause) {
+        listener.storeFailed(log, cause);
     }
 
     /**
      * Handles an entry that Kafka drops as expired while it loads a log. Kafka goes by the record's
-     * timestamp, so the producer may still be running. The agent remembers its ID, so that its next
-     * write is not refused as that of a new producer.
+     * timestamp, so the producer may still be running.
      */
     public void expired(TrackedLog log, long producerId) {
         if (log.isLoading()) {
-            oldProducers.record(log, producerId);
+            listener.entryExpiredInLoad(log, producerId);
         }
     }
 
@@ -248,8 +217,7 @@ public final class LogEvents implements TrackedLog.Listener {
             return;
         }
         log.count();
-        storeFiles.tidyLater(log);
-        disks.cleanLater(log);
+        storage.hasExpired(log);
     }
 
     /**
@@ -264,7 +232,7 @@ public final class LogEvents implements TrackedLog.Listener {
             return;
         }
         if (isNew) {
-            refuser.chargeVerification(log, producerId);
+            listener.verificationAdded(log, producerId);
         } else {
             log.verifications().reuse(producerId, jvm.nowMs());
         }

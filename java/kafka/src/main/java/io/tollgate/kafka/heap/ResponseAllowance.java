@@ -1,13 +1,9 @@
 package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.config.Capability;
-import io.tollgate.kafka.heap.state.Planner;
-import io.tollgate.kafka.heap.state.StockLimit;
-import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.jvm.GuardedBy;
-import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.log.AgentLog;
-import io.tollgate.kafka.log.Lasting;
 import java.util.Map;
 import java.util.WeakHashMap;
 import java.util.function.LongSupplier;
@@ -27,9 +23,8 @@ public final class ResponseAllowance {
     /** The size up to which a response is small, in bytes. */
     static final long SMALL_BYTES = 128 << 10;
 
-    private final Jvm jvm;
     private final LongSupplier maxBytes;
-    private final Lasting usedUp = new Lasting();
+    private final Runnable onDenied;
 
     /**
      * The bytes of each response, by its thread or its request. The keys are weak, so that the heap
@@ -42,26 +37,27 @@ public final class ResponseAllowance {
     @GuardedBy("this")
     private volatile boolean isUsed;
 
-    ResponseAllowance(Jvm jvm, LongSupplier maxBytes) {
-        this.jvm = jvm;
+    ResponseAllowance(LongSupplier maxBytes, Runnable onDenied) {
+        this.onDenied = onDenied;
         this.maxBytes = maxBytes;
     }
 
     /** Returns an allowance of the free heap. It has no limit while the agent packs nothing. */
-    static ResponseAllowance ofFreeHeap(Jvm jvm, Planner planner, Usage usage, StockLimit stockLimit) {
-        return new ResponseAllowance(jvm, () -> {
-            boolean hasPacked = usage.packedEntries() + usage.ids().packed() > 0;
-            return hasPacked || planner.policy().allows(Capability.PACK) ? stockLimit.freeBytes() : Long.MAX_VALUE;
-        });
+    static ResponseAllowance ofFreeHeap(HeapState heap, KeepListener listener) {
+        return new ResponseAllowance(() -> freeBytes(heap), listener::deniedResponse);
+    }
+
+    private static long freeBytes(HeapState heap) {
+        boolean hasPacked = heap.usage().packedEntries() + heap.usage().ids().packed() > 0;
+        boolean isLimited = hasPacked || heap.planner().policy().allows(Capability.PACK);
+        return isLimited ? heap.stockLimit().freeBytes() : Long.MAX_VALUE;
     }
 
     /** Adds bytes to the current thread's response. Returns false if its client is to ask again. */
     boolean take(long bytes) {
         boolean fits = tryTake(bytes, maxBytes.getAsLong());
-        if (!fits && usedUp.isNews(jvm.nowMs())) {
-            AgentLog.warn("Tollgate asks a client to repeat its ListTransactions or DescribeProducers, because such"
-                    + " responses to other clients take the free heap. Run fewer of these requests at once, or narrow"
-                    + " their filters");
+        if (!fits) {
+            onDenied.run();
         }
         return fits;
     }

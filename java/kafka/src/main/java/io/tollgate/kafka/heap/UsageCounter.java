@@ -7,12 +7,12 @@ import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.state.Brokers;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.RecentGrowth;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.state.Usage.TickReadings;
-import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.heap.steps.IdleVerifications;
 import io.tollgate.kafka.jvm.Jvm;
 import java.nio.file.Path;
@@ -35,10 +35,9 @@ final class UsageCounter {
     private final Usage usage;
     private final Coordinators coordinators;
     private final DiskSpace space;
-    private final HeapDiagnostics diagnostics;
+    private final KeepListener listener;
 
     private final HeapPressure pressure = new HeapPressure();
-    private final FullHeapLog fullHeap = new FullHeapLog();
     private final RecentGrowth unpacks = new RecentGrowth();
     private Policy countedWith = Policy.OFF;
     private boolean isHeapFilling;
@@ -46,14 +45,14 @@ final class UsageCounter {
     private long replicasReadMs = Long.MIN_VALUE / 2;
     private long disksReadMs = Long.MIN_VALUE / 2;
 
-    UsageCounter(HeapState heap, DiskSpace space, HeapDiagnostics diagnostics) {
+    UsageCounter(HeapState heap, KeepListener listener, DiskSpace space) {
         this.jvm = heap.jvm();
         this.brokers = heap.brokers();
         this.logs = heap.logs();
         this.usage = heap.usage();
         this.coordinators = heap.coordinators();
         this.space = space;
-        this.diagnostics = diagnostics;
+        this.listener = listener;
     }
 
     /**
@@ -122,7 +121,7 @@ final class UsageCounter {
                 maxReplicas,
                 failoverFactor,
                 isHeapNearlyFull));
-        diagnostics.observe(latest.policy(), nowMs);
+        listener.counted(latest.policy(), nowMs);
     }
 
     /**
@@ -148,14 +147,14 @@ final class UsageCounter {
 
     /**
      * Reads the heap's size after the latest garbage collection, and returns whether the heap stays
-     * nearly full. If producer state is not the cause, it logs a warning.
+     * nearly full. If producer state is not the cause, it tells the listener.
      */
     private boolean readCollector(Policy policy, long nowMs) {
         Jvm.Reading reading = jvm.afterCollection();
         isHeapFilling = HeapPressure.isFilling(reading);
         boolean isNearlyFull = pressure.observe(reading, nowMs);
         if (isNearlyFull && usage.all() < reading.liveBytes() / 2) {
-            fullHeap.report(() -> diagnostics.ofFullHeap(policy, reading), nowMs);
+            listener.heapStaysFull(policy, reading);
         }
         return isNearlyFull;
     }

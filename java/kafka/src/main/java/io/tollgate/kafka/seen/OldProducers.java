@@ -4,6 +4,7 @@ import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.state.ReadableLog;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.pack.ImmutableEntries;
 import io.tollgate.kafka.pack.PackedEntry;
@@ -39,18 +40,6 @@ import java.util.stream.Stream;
  * the entries of the one log that it is recording.
  */
 public final class OldProducers {
-    /** A partition's log, whose producer entries any thread may read at any time. */
-    public interface Log {
-        ProducerState state();
-
-        boolean isLoading();
-
-        /** Returns the number of the log's producer entries, as last counted. */
-        long entries();
-
-        /** Returns an immutable copy of the log's producer entries. Takes the log's lock. */
-        ImmutableEntries freeze();
-    }
 
     /**
      * The maximum number of a log's entries that are recorded while the log loads. A larger log
@@ -68,9 +57,9 @@ public final class OldProducers {
     private final LongSupplier nowMs;
     private final LongSupplier seeds;
     private final AtomicLong drops = new AtomicLong();
-    private final Set<Log> open = ConcurrentHashMap.newKeySet();
+    private final Set<ReadableLog> open = ConcurrentHashMap.newKeySet();
     /** The open logs whose entries are not all recorded yet. */
-    private final Set<Log> backlog = ConcurrentHashMap.newKeySet();
+    private final Set<ReadableLog> backlog = ConcurrentHashMap.newKeySet();
     /**
      * The topic of each log that the heap budget does not track, by Kafka's
      * {@code ProducerStateManager} of that log. The keys are weak, because no hook reports when
@@ -89,7 +78,7 @@ public final class OldProducers {
     private volatile SeenProducers seen;
 
     // Only the thread that calls catchUp uses these fields.
-    private Log recording;
+    private ReadableLog recording;
     /** The value that {@link #seen} had when the background thread began its current log. */
     private SeenProducers seenAtStart;
 
@@ -183,7 +172,7 @@ public final class OldProducers {
         return seen != null;
     }
 
-    public void opened(Log log) {
+    public void opened(ReadableLog log) {
         open.add(log);
         loaded(log);
     }
@@ -192,7 +181,7 @@ public final class OldProducers {
      * Handles the end of a log's load. If the log is large or has packed entries, it goes into the
      * backlog, because the load has not recorded all its entries.
      */
-    public void loaded(Log log) {
+    public void loaded(ReadableLog log) {
         if (isOn()
                 && (log.entries() > MAX_RECORDED_AT_LOAD
                         || log.state().producers().packedCount() > 0)) {
@@ -200,7 +189,7 @@ public final class OldProducers {
         }
     }
 
-    public void closed(Log log) {
+    public void closed(ReadableLog log) {
         open.remove(log);
         backlog.remove(log);
     }
@@ -209,7 +198,7 @@ public final class OldProducers {
      * Records the producer ID of an entry that Kafka has added to a log. Does nothing while a large
      * log is loading, because that log will go into the backlog.
      */
-    public void added(Log log, long producerId) {
+    public void added(ReadableLog log, long producerId) {
         if (!log.isLoading() || log.entries() <= MAX_RECORDED_AT_LOAD) {
             record(log, producerId);
         }
@@ -228,7 +217,7 @@ public final class OldProducers {
         record(topic, isInternal, producerId);
     }
 
-    public void record(Log log, long producerId) {
+    public void record(ReadableLog log, long producerId) {
         record(log.state().topic(), log.state().isInternal(), producerId);
     }
 
@@ -304,7 +293,7 @@ public final class OldProducers {
      */
     public boolean contains(long producerId, Collection<String> requested, Predicate<String> mayWrite) {
         // Search the backlog first: a log that leaves it during this call is recorded by then.
-        for (Log log : backlog) {
+        for (ReadableLog log : backlog) {
             ProducerState state = log.state();
             if (!state.isInternal()
                     && state.producers().containsKey(producerId)

@@ -9,10 +9,10 @@ import io.tollgate.kafka.heap.snapshot.DiskSpace;
 import io.tollgate.kafka.heap.snapshot.Mover;
 import io.tollgate.kafka.heap.snapshot.RemovalEstimate;
 import io.tollgate.kafka.heap.snapshot.StoreFiles;
-import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
 import io.tollgate.kafka.heap.state.Coordinators;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.Usage;
+import io.tollgate.kafka.heap.steps.BrokerNotes.GuardedBroker;
 import io.tollgate.kafka.heap.steps.Forecaster;
 import io.tollgate.kafka.heap.steps.HeapDiagnostics;
 import io.tollgate.kafka.heap.steps.Packer;
@@ -27,11 +27,11 @@ public record BudgetProbe(HeapBudget budget) {
     public static final long BUSY_TICK_MS = Tick.BUSY_MS;
 
     public Usage usage() {
-        return budget.usage;
+        return budget.heap.usage();
     }
 
     public Planner planner() {
-        return budget.planner;
+        return budget.heap.planner();
     }
 
     public Ledger ledger() {
@@ -39,52 +39,52 @@ public record BudgetProbe(HeapBudget budget) {
     }
 
     public HeapDiagnostics diagnostics() {
-        return budget.diagnostics;
+        return budget.explainer.diagnostics();
     }
 
     public StepReporter steps() {
-        return budget.steps;
+        return budget.explainer.steps();
     }
 
     public Forecaster forecaster() {
-        return budget.forecaster;
+        return budget.explainer.forecaster();
     }
 
     public Coordinators coordinators() {
-        return budget.coordinators;
+        return budget.heap.coordinators();
     }
 
     public Packer packer() {
-        return budget.packer;
+        return budget.keeper.steps().packer();
     }
 
     public Mover mover() {
-        return budget.mover;
+        return budget.keeper.storage().mover();
     }
 
     public StoreFiles storeFiles() {
-        return budget.storeFiles;
+        return budget.keeper.storage().storeFiles();
     }
 
     public Sensors sensors() {
-        return budget.sensors;
+        return budget.keeper.steps().sensors();
     }
 
     public RemovalEstimate removal() {
-        return budget.removal;
+        return budget.explainer.removal();
     }
 
     public RemovalCheck removalCheck() {
-        return budget.removalCheck;
+        return budget.explainer.removalCheck();
     }
 
     public DiskSpace space() {
-        return budget.space;
+        return budget.keeper.storage().space();
     }
 
     /** Runs one tick of the background thread, and returns the milliseconds until the next. */
     public long tick() {
-        return budget.tick.run();
+        return budget.keeper.tick();
     }
 
     public void join(GuardedBroker broker) {
@@ -92,29 +92,29 @@ public record BudgetProbe(HeapBudget budget) {
     }
 
     public void stop() {
-        budget.stop();
+        budget.keeper.stop();
     }
 
     /** Returns a guard that can only admit state: it has no broker to ask about a request. */
     public HeapGuard guardWithoutAdapter() {
-        return new HeapGuard(budget.planner, budget.coordinators, budget.refuser, null, 0);
+        return budget.newGuard(null, 0);
     }
 
     public long packedEntries() {
-        return budget.usage.packedEntries();
+        return budget.heap.usage().packedEntries();
     }
 
     /** @return how many entries it packed */
     public long packAll() {
-        return budget.packer.packDownTo(0);
+        return budget.keeper.steps().packer().packDownTo(0);
     }
 
     public long unpacks() {
-        return budget.usage.unpacks();
+        return budget.heap.usage().unpacks();
     }
 
     public long storedEntries() {
-        return budget.usage.storedEntries();
+        return budget.heap.usage().storedEntries();
     }
 
     /** Lets the budget count an index of this size, without the store that it would belong to. */
@@ -122,20 +122,20 @@ public record BudgetProbe(HeapBudget budget) {
         AtomicLong index = assertDoesNotThrow(() -> {
             Field field = Usage.class.getDeclaredField("indexBytes");
             field.setAccessible(true);
-            return (AtomicLong) field.get(budget.usage);
+            return (AtomicLong) field.get(budget.heap.usage());
         });
-        budget.usage.add(Kind.PACKED, bytes - index.getAndSet(bytes));
+        budget.heap.usage().add(Kind.PACKED, bytes - index.getAndSet(bytes));
     }
 
     public long faults() {
-        return budget.faults.count();
+        return budget.heap.faults().count();
     }
 
     public long packedBytes() {
-        return budget.usage.packed();
+        return budget.heap.usage().packed();
     }
 
     public long usedBytes() {
-        return budget.usage.all();
+        return budget.heap.usage().all();
     }
 }

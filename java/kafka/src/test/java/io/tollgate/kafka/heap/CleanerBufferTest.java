@@ -8,7 +8,8 @@ import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.Simulation;
-import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
+import io.tollgate.kafka.heap.snapshot.CleanerBuffer;
+import io.tollgate.kafka.heap.steps.BrokerNotes.GuardedBroker;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -66,7 +67,7 @@ class CleanerBufferTest {
                 "log.cleaner.dedupe.buffer.size", Integer.toString(2 * BYTES),
                 "log.cleaner.threads", "2")));
         machine.isStarting = true;
-        budget.join(new GuardedBroker(machine, user -> ""));
+        new BudgetProbe(budget).join(new GuardedBroker(machine, user -> ""));
         budget.cleanerBuffer().expectCleaner();
         FakeLog log = new FakeLog("loaded");
         for (long id = 0; id < producers; id++) {
@@ -84,12 +85,12 @@ class CleanerBufferTest {
     @Test
     void a_buffer_that_no_cleaner_has_taken_is_freed_after_startup() {
         HeapBudget budget = afterReplayOf(2 * Simulation.UNPACKED);
-        budget.tick.run();
+        new BudgetProbe(budget).tick();
         System.gc();
         assertNotNull(budget.cleanerBuffer().take(BYTES));
 
         machine.isStarting = false;
-        budget.tick.run();
+        new BudgetProbe(budget).tick();
         System.gc();
         assertNull(budget.cleanerBuffer().take(BYTES));
     }

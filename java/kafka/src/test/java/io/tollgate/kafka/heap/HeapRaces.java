@@ -66,7 +66,7 @@ public final class HeapRaces {
     /** Two clients each ask for a list that takes the whole allowance, and do not read it. */
     public static void responses() {
         long maxBytes = 2 * ResponseAllowance.SMALL_BYTES;
-        ResponseAllowance allowance = new ResponseAllowance(new FakeMachine(), () -> maxBytes);
+        ResponseAllowance allowance = new ResponseAllowance(() -> maxBytes, () -> {});
         List<Object> unsent = new CopyOnWriteArrayList<>();
         Executable client = () -> {
             if (allowance.take(maxBytes)) {

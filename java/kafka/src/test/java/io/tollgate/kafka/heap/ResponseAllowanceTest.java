@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.Simulation;
+import io.tollgate.kafka.heap.state.HeapState;
 import io.tollgate.kafka.log.Lines;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -21,7 +23,8 @@ class ResponseAllowanceTest {
 
     private final Lines lines = new Lines();
     private final Object request = new Object();
-    private ResponseAllowance allowance = new ResponseAllowance(new FakeMachine(), () -> MAX);
+    private ResponseAllowance allowance = new ResponseAllowance(
+            () -> MAX, new HeapLog(new HeapState(new FakeMachine(), new Parts()))::deniedResponse);
 
     @AfterEach
     void close() {

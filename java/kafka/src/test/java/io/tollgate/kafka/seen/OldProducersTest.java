@@ -11,6 +11,7 @@ import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.sim.FakeLog;
 import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.Simulation;
+import io.tollgate.kafka.heap.state.ReadableLog;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.pack.Entries;
 import io.tollgate.kafka.pack.ImmutableEntries;
@@ -173,7 +174,7 @@ class OldProducersTest {
     }
 
     /** A log of the topic "orders" whose entries are all unpacked. */
-    private final class GrowingLog implements OldProducers.Log {
+    private final class GrowingLog implements ReadableLog {
         private final FakeLog log = new FakeLog("orders");
         private boolean isLoading = true;
 

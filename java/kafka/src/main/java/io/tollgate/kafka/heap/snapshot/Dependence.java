@@ -2,7 +2,9 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.heap.state.Brokers;
+import io.tollgate.kafka.heap.state.DiskTrouble;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -10,8 +12,6 @@ import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.log.AgentLog;
-import io.tollgate.kafka.log.Lasting;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Keeps a broker's {@link Needs} on its disks, so that its next start knows whether it depends on
- * the agent. It also tells the log when that changes.
+ * the agent.
  *
  * <p>A need is written as soon as it arises. It goes only when the broker can tell that it is gone,
  * which it cannot while it starts or does not count its state. A coordinator also gives up its
@@ -42,10 +42,10 @@ public final class Dependence {
     private final Usage usage;
     private final StockLimit stockLimit;
     private final DiskSpace space;
-    private final Lasting unwritten = new Lasting();
+    private final KeepListener listener;
 
-    /** Whether the log has yet to say that this broker's start does not read the files. */
-    private final AtomicBoolean mustWarn = new AtomicBoolean();
+    /** Whether the listener has yet to hear that this broker's start does not read the files. */
+    private final AtomicBoolean isStartUnchecked = new AtomicBoolean();
 
     /** The latest range that the file thread was given, or null if it has failed. */
     private volatile Range requested;
@@ -65,10 +65,8 @@ public final class Dependence {
     @GuardedBy("this")
     private long windowBeganMs;
 
-    @GuardedBy("this")
-    private final StockLimitLog lines = new StockLimitLog();
-
-    public Dependence(HeapState heap, DiskSpace space) {
+    public Dependence(HeapState heap, KeepListener listener, DiskSpace space) {
+        this.listener = listener;
         this.jvm = heap.jvm();
         this.planner = heap.planner();
         this.brokers = heap.brokers();
@@ -81,7 +79,7 @@ public final class Dependence {
 
     /** Notes that this broker was started in a way in which the agent cannot find its files. */
     public void noteUncheckedStart() {
-        mustWarn.set(true);
+        isStartUnchecked.set(true);
     }
 
     /** Updates the files if the transactional IDs need more heap now. Any thread may call it. */
@@ -102,7 +100,7 @@ public final class Dependence {
         long steps = (stockLimit.removalHeapBytes() + HEAP_STEP_BYTES - 1) / HEAP_STEP_BYTES;
         Needs now = new Needs(stockLimit.needsPackedEntries(), steps * HEAP_STEP_BYTES);
         if (isCounted) {
-            lines.update(!now.equals(Needs.NONE), jvm.windowMs(), jvm.nowMs());
+            listener.dependenceChecked(!now.equals(Needs.NONE));
         }
         long idHeapBytes = recentPeak(now.idHeapBytes(), isCounted && (usage.idMaps() > 0 || !mayCoordinate));
         Range range = new Range(Set.copyOf(disks), now, new Needs(now.entries() || !isCounted, idHeapBytes));
@@ -144,16 +142,11 @@ public final class Dependence {
                 }
             } catch (IOException e) {
                 requested = null;
-                if (unwritten.isNews(jvm.nowMs())) {
-                    AgentLog.warn("Tollgate cannot update " + disk.resolve(Needs.FILE) + " (" + e + "). It tries"
-                            + " again. Check that disk, and run the jar's command check before you upgrade Kafka");
-                }
+                listener.diskFailed(DiskTrouble.UNNOTED, disk.resolve(Needs.FILE), e);
             }
         }
-        if (!range.min.equals(Needs.NONE) && mustWarn.getAndSet(false)) {
-            AgentLog.warn("Tollgate cannot keep this broker from starting on a Kafka on which it cannot pack, because"
-                    + " the command line names no plain file of settings. The broker depends on the agent, so run the"
-                    + " jar's command check before you upgrade Kafka");
+        if (!range.min.equals(Needs.NONE) && isStartUnchecked.getAndSet(false)) {
+            listener.dependsWithoutStartCheck();
         }
     }
 

@@ -1,16 +1,15 @@
 package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.Checkpoints;
-import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.snapshot.DiskSpace.Reserve;
+import io.tollgate.kafka.heap.state.DiskTrouble;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
-import io.tollgate.kafka.log.Lasting;
 import io.tollgate.kafka.pack.PackedFileCleaner;
 import io.tollgate.kafka.pack.PackedFolder;
 import java.io.Closeable;
@@ -33,15 +32,12 @@ import java.util.function.BooleanSupplier;
  * startup then knows that the logs may hold more entries than fit into the heap, even if packing
  * was switched off meanwhile.
  *
- * <p>No disk error gets past this class. It logs one warning for each kind of error. Bounded: each
+ * <p>No disk error gets past this class. It tells the listener of each one. Bounded: each
  * log has at most one cleaning in the file thread's queue.
  */
 public final class Disks {
     /** The name of the flag file, an empty file in each of Kafka's {@code log.dirs}. */
     static final String FLAG_FILE = "tollgate.packed";
-
-    private static final String CHECK_THE_DISK =
-            "Check that disk and its free space. Further such errors are not logged";
 
     private final Jvm jvm;
     private final Planner planner;
@@ -49,25 +45,17 @@ public final class Disks {
     private final DiskSpace space;
     private final BooleanSupplier canPack;
     private final Faults faults;
+    private final KeepListener listener;
     private final Set<TrackedLog> waiting = ConcurrentHashMap.newKeySet();
     private final Set<String> flagged = ConcurrentHashMap.newKeySet();
-
-    private final Lasting whole = new Lasting();
-    private final Lasting unsaved = new Lasting();
-    private final Lasting fileless = new Lasting();
-    private final Lasting unadjusted = new Lasting();
-    private final Lasting unsynced = new Lasting();
-    private final Lasting uncleaned = new Lasting();
-    private final Lasting uncopied = new Lasting();
-    private final Lasting unmoved = new Lasting();
-    private final Lasting unflagged = new Lasting();
 
     /**
      * Creates the JVM's one instance.
      *
      * @param canPack whether this Kafka version supports all hooks that packing needs
      */
-    public Disks(HeapState heap, DiskSpace space, BooleanSupplier canPack) {
+    public Disks(HeapState heap, KeepListener listener, DiskSpace space, BooleanSupplier canPack) {
+        this.listener = listener;
         this.jvm = heap.jvm();
         this.planner = heap.planner();
         this.logs = heap.logs();
@@ -110,10 +98,7 @@ public final class Disks {
         try {
             PackedFolder.keepThroughSwap(directory);
         } catch (IOException e) {
-            warn(
-                    unmoved,
-                    "Tollgate cannot rename its files of packed producers in " + directory + " (" + e + "). Kafka may"
-                            + " now delete some that older snapshots need");
+            listener.diskFailed(DiskTrouble.UNRENAMED, directory, e);
         }
     }
 
@@ -140,10 +125,7 @@ public final class Disks {
             // An earlier run has created the file.
         } catch (IOException e) {
             flagged.remove(disk);
-            warn(
-                    unflagged,
-                    "Tollgate cannot write " + Path.of(disk, FLAG_FILE) + " (" + e + "). It tries again. Until then, a"
-                            + " start needs the mode enforce or pack in server.properties to stay within the heap");
+            listener.diskFailed(DiskTrouble.UNFLAGGED, Path.of(disk, FLAG_FILE), e);
         }
     }
 
@@ -158,7 +140,7 @@ public final class Disks {
             }
             cleanLater(log);
         } catch (IOException e) {
-            reportUncleaned(log.state(), e);
+            listener.diskFailed(DiskTrouble.UNCLEANED, log.state().directory(), e);
         }
     }
 
@@ -172,11 +154,7 @@ public final class Disks {
                 cleanLater(log);
             }
         } catch (IOException e) {
-            warn(
-                    unsynced,
-                    "Tollgate cannot sync its file of packed producers in "
-                            + log.state().directory() + " (" + e
-                            + "). The older files stay, and the next snapshot tries again");
+            listener.diskFailed(DiskTrouble.UNSYNCED, log.state().directory(), e);
         }
     }
 
@@ -202,7 +180,7 @@ public final class Disks {
             PackedFileCleaner.run(
                     log.folder(), cleaning, cleaning, jvm.wallMs(), log.state().expirationMs());
         } catch (IOException e) {
-            reportUncleaned(log.state(), e);
+            listener.diskFailed(DiskTrouble.UNCLEANED, log.state().directory(), e);
         } catch (RuntimeException e) {
             faults.add(e);
         }
@@ -248,11 +226,7 @@ public final class Disks {
             boolean hasRoom =
                     space.hasRoom(directory, newBytes, newBytes == 0 ? Reserve.ROLLS : Reserve.ROLLS_AND_MERGES);
             if (!hasRoom) {
-                warn(
-                        uncopied,
-                        "Tollgate cannot keep a second file of packed producers in " + directory + ", because the next"
-                                + " rolls need that space. If the newest file is lost, or a backup misses it,"
-                                + " producers may be forgotten");
+                listener.diskFailed(DiskTrouble.NO_FALLBACK, directory, null);
             }
             return hasRoom;
         }
@@ -271,49 +245,5 @@ public final class Disks {
                 faults.add(e);
             }
         });
-    }
-
-    private void reportUncleaned(ProducerState state, IOException cause) {
-        warn(
-                uncleaned,
-                "Tollgate cannot shrink or delete its files of packed producers in " + state.directory() + " (" + cause
-                        + "). Nothing is lost, and it tries again");
-    }
-
-    void reportWhole(Path snapshot, Exception cause) {
-        warn(
-                whole,
-                "Tollgate cannot write its file of packed producers beside " + snapshot + " (" + cause + ")."
-                        + " Nothing is lost: that snapshot has all entries, so it may be too large for a start without"
-                        + " the agent. The next snapshot tries again");
-    }
-
-    void reportEmpty(Path snapshot, IOException cause) {
-        warn(
-                unsaved,
-                "Tollgate cannot write its file of packed producers beside " + snapshot + ", nor all of them into it ("
-                        + cause + "). That snapshot stays empty, so Kafka rebuilds the producers from the log when it"
-                        + " needs them, which takes longer");
-    }
-
-    void reportWithoutFile(Path snapshot, Exception cause) {
-        warn(
-                fileless,
-                "Tollgate cannot write its file of packed producers beside " + snapshot + " (" + cause + "). That"
-                        + " snapshot has only the open transactions and the newest producers. Until the next roll or"
-                        + " clean stop, a start rebuilds the others from the older segments, so keep those");
-    }
-
-    void reportUnadjusted(ProducerState state, IOException cause) {
-        warn(
-                unadjusted,
-                "Tollgate cannot put more producers into the latest snapshot in " + state.directory() + ", or fewer ("
-                        + cause + "). A start without the agent may forget more than it must, or run out of memory");
-    }
-
-    private void warn(Lasting trouble, String line) {
-        if (trouble.isNews(jvm.nowMs())) {
-            AgentLog.warn(line + ". " + CHECK_THE_DISK);
-        }
     }
 }

@@ -4,12 +4,12 @@ import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.SizeLimit;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
-import io.tollgate.kafka.heap.steps.StepReporter;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.pack.EntryStore;
 import java.io.IOException;
@@ -45,16 +45,16 @@ public final class Mover {
     private final Usage usage;
     private final StockLimit stockLimit;
     private final StoreFiles files;
-    private final StepReporter steps;
+    private final KeepListener listener;
 
-    public Mover(HeapState heap, StoreFiles files, StepReporter steps) {
+    public Mover(HeapState heap, KeepListener listener, StoreFiles files) {
         this.jvm = heap.jvm();
         this.planner = heap.planner();
         this.logs = heap.logs();
         this.usage = heap.usage();
         this.stockLimit = heap.stockLimit();
         this.files = files;
-        this.steps = steps;
+        this.listener = listener;
     }
 
     /** Moves entries on the background thread, from the fullest logs. It holds no log's lock. */
@@ -125,7 +125,7 @@ public final class Mover {
         }
         try {
             long entries = files.add(log, MAX_BYTES, isUrgent);
-            steps.moved(entries, jvm.nowMs());
+            listener.moved(entries);
             return true;
         } catch (IOException e) {
             if (isUrgent) {

@@ -2,8 +2,9 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Limits;
-import io.tollgate.kafka.heap.snapshot.LostFiles.Loss;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
+import io.tollgate.kafka.heap.state.LostFile;
 import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
@@ -16,7 +17,6 @@ import io.tollgate.kafka.pack.EntryStore;
 import io.tollgate.kafka.pack.PackedEntry;
 import io.tollgate.kafka.pack.SplitSnapshot;
 import io.tollgate.kafka.pack.UnusableFileException;
-import io.tollgate.kafka.seen.OldProducers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -60,26 +60,22 @@ public final class SnapshotLoads {
     private final Disks disks;
     private final Packer packer;
     private final Mover mover;
-    private final OldProducers oldProducers;
-    private final Runnable afterPart;
+    private final KeepListener listener;
+    private final CleanerBuffer cleanerBuffer;
     private final Reservations reservations;
-    private final LostFiles lostFiles = new LostFiles();
+    private final LostFiles lostFiles;
 
-    /**
-     * Creates the JVM's one instance.
-     *
-     * @param afterPart runs each time that a part of a snapshot was added to a log
-     */
     public SnapshotLoads(
-            HeapState heap, Disks disks, Packer packer, Mover mover, OldProducers oldProducers, Runnable afterPart) {
+            HeapState heap, KeepListener listener, Packer packer, Storage storage, CleanerBuffer cleanerBuffer) {
         this.logs = heap.logs();
         this.usage = heap.usage();
         this.shares = heap.shares();
-        this.disks = disks;
+        this.disks = storage.disks();
         this.packer = packer;
-        this.mover = mover;
-        this.oldProducers = oldProducers;
-        this.afterPart = afterPart;
+        this.mover = storage.mover();
+        this.listener = listener;
+        this.cleanerBuffer = cleanerBuffer;
+        this.lostFiles = new LostFiles(listener);
         this.reservations = new Reservations(heap.usage(), packer);
     }
 
@@ -143,8 +139,7 @@ public final class SnapshotLoads {
             if (needsFile && !disks.foundPacked()) {
                 // A replay would bring all entries back, and nothing could keep them within the
                 // heap.
-                Loss loss = new Loss(log, snapshot, "its file", "this Kafka version lacks what packing needs", nowMs);
-                lostFiles.reportForgotten(loss, snapshot.entriesOnlyPacked());
+                lostFiles.reportForgotten(new LostFile(log, snapshot, null, nowMs), snapshot.entriesOnlyPacked());
                 return null;
             }
             if (!needsFile && reservations.reserveForKafka(log, snapshot.entriesInSnapshot())) {
@@ -158,12 +153,12 @@ public final class SnapshotLoads {
             try {
                 open = load(snapshot, needsFile ? chains : null, entry -> true);
             } catch (UnusableFileException e) {
-                open = loadInPlaceOf(new Loss(log, snapshot, e.file().toString(), e.getMessage(), nowMs), chains);
+                open = loadInPlaceOf(new LostFile(log, snapshot, e, nowMs), chains);
             }
             long newlyPacked = needsFile ? 0 : log.size().packedEntries();
             packer.report(usage.all() + newlyPacked * Limits.ENTRY_BYTES, newlyPacked);
             if (!log.isLoading()) {
-                oldProducers.loaded(log);
+                listener.logReloaded(log);
             }
             return open;
         }
@@ -210,7 +205,7 @@ public final class SnapshotLoads {
         }
 
         /** Loads what a replay begins with, for a snapshot whose packed file is unusable. */
-        private List<PackedEntry> loadInPlaceOf(Loss loss, Chains chains) throws IOException {
+        private List<PackedEntry> loadInPlaceOf(LostFile loss, Chains chains) throws IOException {
             SplitSnapshot intact = loss.snapshot();
             Set<Long> openOffsets = intact.entries(PackedEntry::hasOpenTransaction).stream()
                     .map(PackedEntry::transactionOffset)
@@ -321,9 +316,7 @@ public final class SnapshotLoads {
         public boolean keeps(PackedEntry entry) {
             boolean isExpired = entry.isExpired(nowMs, expirationMs);
             if (isExpired && log.isLoading()) {
-                // The producer may be running although its record timestamp is old, so remember it
-                // as known.
-                oldProducers.record(log, entry.producerId());
+                listener.entryExpiredInLoad(log, entry.producerId());
             }
             return !isExpired;
         }
@@ -364,7 +357,7 @@ public final class SnapshotLoads {
             mover.assist(log);
             // A recovery may drop this state without using it, and its failure would go with it.
             log.state().producers().requireNoFailure();
-            afterPart.run();
+            cleanerBuffer.hold();
         }
 
         void discard() {

@@ -2,7 +2,9 @@ package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.broker.ProducerState;
 import io.tollgate.kafka.heap.policy.Policy;
+import io.tollgate.kafka.heap.state.DiskTrouble;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.SnapshotShares;
 import io.tollgate.kafka.heap.state.StockLimit;
 import io.tollgate.kafka.heap.state.TrackedLog;
@@ -43,13 +45,15 @@ public final class Snapshots {
     private final SnapshotShares shares;
     private final Disks disks;
     private final DiskSpace space;
+    private final KeepListener listener;
     /** The lock that lets only one loading thread at a time write to a nearly full disk. */
     private final Object fullDiskLock = new Object();
 
     /** Whether {@link Disks#setPackedFlag} was called. Only the background thread uses it. */
     private boolean isFlagged;
 
-    public Snapshots(HeapState heap, Disks disks, DiskSpace space) {
+    public Snapshots(HeapState heap, KeepListener listener, Disks disks, DiskSpace space) {
+        this.listener = listener;
         this.jvm = heap.jvm();
         this.logs = heap.logs();
         this.usage = heap.usage();
@@ -146,7 +150,7 @@ public final class Snapshots {
             save(log, log.folder(), file, maxEntries, true);
         } catch (IOException e) {
             PackedFolder.leaveEmpty(file);
-            disks.reportEmpty(file, e);
+            listener.diskFailed(DiskTrouble.EMPTY_SNAPSHOT, file, e);
         }
         disks.cleanNow(log);
     }
@@ -191,14 +195,14 @@ public final class Snapshots {
             try (claim) {
                 folder.writeWhole(file, entries, sync);
             }
-            disks.reportWhole(file, cause);
+            listener.diskFailed(DiskTrouble.WHOLE_SNAPSHOT, file, cause);
         } catch (IOException e) {
             if (log.isLoading()) {
                 throw e;
             }
             long maxEntries = Math.min(shares.grantInLoad(), space.maxEntriesInLoad(log));
             folder.writeWithoutFile(file, select(log, entries, maxEntries), (int) jvm.secret(), sync);
-            disks.reportWithoutFile(file, cause);
+            listener.diskFailed(DiskTrouble.PARTIAL_SNAPSHOT, file, cause);
         }
     }
 
@@ -263,7 +267,7 @@ public final class Snapshots {
                 log.folder().replace(state.endOffset(), selection, (int) jvm.secret());
             }
         } catch (IOException e) {
-            disks.reportUnadjusted(state, e);
+            listener.diskFailed(DiskTrouble.UNADJUSTED, state.directory(), e);
         }
     }
 
@@ -276,7 +280,7 @@ public final class Snapshots {
         try {
             return !mayBeUnsuited || isSuited(log.folder().snapshotAt(state.endOffset()), state, maxEntries);
         } catch (IOException e) {
-            disks.reportUnadjusted(state, e);
+            listener.diskFailed(DiskTrouble.UNADJUSTED, state.directory(), e);
             return true;
         }
     }

@@ -1,13 +1,13 @@
 package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.heap.snapshot.DiskSpace.Reserve;
+import io.tollgate.kafka.heap.state.DiskTrouble;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Faults;
-import io.tollgate.kafka.log.Lasting;
 import io.tollgate.kafka.pack.EntryStore;
 import io.tollgate.kafka.pack.RunMerge;
 import io.tollgate.kafka.pack.RunPool;
@@ -54,13 +54,13 @@ public final class StoreFiles {
     private final Jvm jvm;
     private final DiskSpace space;
     private final Faults faults;
+    private final KeepListener listener;
 
     /** The time of the latest failed write, for each blocked disk. */
     private final Map<String, Long> failedMs = new ConcurrentHashMap<>();
 
     private final Set<TrackedLog> waiting = Collections.synchronizedSet(new HashSet<>());
     private final AtomicLong writtenBytes = new AtomicLong();
-    private final Map<String, Lasting> troubles = new ConcurrentHashMap<>();
     private final RunPool pool = new RunPool();
 
     /** The disks on which the files of an earlier run were deleted. */
@@ -70,7 +70,8 @@ public final class StoreFiles {
     /** When the background thread has last counted the open files. */
     private long countedMs = Long.MIN_VALUE / 2;
 
-    public StoreFiles(HeapState heap, DiskSpace space) {
+    public StoreFiles(HeapState heap, KeepListener listener, DiskSpace space) {
+        this.listener = listener;
         this.jvm = heap.jvm();
         this.space = space;
         this.faults = heap.faults();
@@ -93,8 +94,7 @@ public final class StoreFiles {
                     pool.deleteLeftovers(disk);
                 }
             } catch (IOException | DirectoryIteratorException e) {
-                AgentLog.warn("Tollgate cannot list " + disk + " (" + e + "). If a crash has left files of its store"
-                        + " there, they take space until the next start. Check that disk");
+                listener.diskFailed(DiskTrouble.UNLISTED, disk, e);
             }
         }
     }
@@ -174,11 +174,7 @@ public final class StoreFiles {
             }
         } catch (IOException e) {
             failedMs.put(disk, jvm.nowMs());
-            if (troubles.computeIfAbsent(disk, name -> new Lasting()).isNews(jvm.nowMs())) {
-                AgentLog.warn("Tollgate cannot move producers to " + disk + " (" + e + "). They stay in the heap, and"
-                        + " mode enforce refuses the heaviest clients that write there. If the heap cannot hold them"
-                        + " either, that log directory fails. Check that disk, and free space on it");
-            }
+            listener.diskFailed(DiskTrouble.UNMOVED, Path.of(disk), e);
             throw e;
         }
         // Other writes need less free space, so their success does not unblock the disk.

@@ -80,6 +80,7 @@ public final class HeapDiagnostics {
     private final Usage usage;
     private final Ledger ledger;
     private final ClientCharges clientCharges;
+    private final BrokerNotes notes;
     private final Parts parts;
 
     /** The counter behind {@link #recentEntries}. Only the background thread uses it. */
@@ -89,7 +90,7 @@ public final class HeapDiagnostics {
      */
     private volatile long recentEntries;
 
-    public HeapDiagnostics(HeapState heap, Ledger ledger, ClientCharges clientCharges) {
+    public HeapDiagnostics(HeapState heap, Ledger ledger, ClientCharges clientCharges, BrokerNotes notes) {
         this.jvm = heap.jvm();
         this.planner = heap.planner();
         this.brokers = heap.brokers();
@@ -97,6 +98,7 @@ public final class HeapDiagnostics {
         this.usage = heap.usage();
         this.ledger = ledger;
         this.clientCharges = clientCharges;
+        this.notes = notes;
         this.parts = heap.parts();
     }
 
@@ -323,14 +325,14 @@ public final class HeapDiagnostics {
      */
     private String clients(Kind kind, String user) {
         String clients = clientCharges.describe(kind, user, jvm.nowMs());
-        return clients.isEmpty() ? brokers.newIds(user) : clients;
+        return clients.isEmpty() ? notes.newIds(user) : clients;
     }
 
     public String ofFullHeap(Policy policy, Jvm.Reading reading) {
         return "it stays " + 100 * reading.liveBytes() / reading.maxBytes() + " % full, and producer state takes only "
                 + StepMessages.megabytes(usage.all()) + " of " + StepMessages.megabytes(jvm.heapBytes())
                 + ". Kafka counts "
-                + brokers.unbounded() + ". Its count of groups can lag by a minute. The log cleaner's buffer takes "
+                + notes.unbounded() + ". Its count of groups can lag by a minute. The log cleaner's buffer takes "
                 + StepMessages.megabytes(policy.kafka().cleanerBytes()) + ", and the sensors of client quotas take "
                 + StepMessages.megabytes(usage.current(Kind.SENSORS)) + ".";
     }

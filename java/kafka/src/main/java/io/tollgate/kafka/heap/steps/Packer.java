@@ -7,14 +7,13 @@ import io.tollgate.kafka.heap.policy.MaxMinFairShare;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.LogPacking;
 import io.tollgate.kafka.heap.state.LogPacking.Packed;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.TrackedLogs;
 import io.tollgate.kafka.heap.state.Usage;
-import io.tollgate.kafka.heap.steps.StepReporter.Step;
-import io.tollgate.kafka.jvm.Jvm;
 
 /**
  * Packs entries when the unpacked ones exceed their limit in the {@link Plan}.
@@ -23,18 +22,16 @@ import io.tollgate.kafka.jvm.Jvm;
  * still loading, the thread that adds the entries <i>assists</i>: it packs entries of its own log.
  */
 public final class Packer {
-    private final Jvm jvm;
     private final Planner planner;
     private final TrackedLogs logs;
     private final Usage usage;
-    private final StepReporter steps;
+    private final KeepListener listener;
 
-    public Packer(HeapState heap, StepReporter steps) {
-        this.jvm = heap.jvm();
+    public Packer(HeapState heap, KeepListener listener) {
         this.planner = heap.planner();
         this.logs = heap.logs();
         this.usage = heap.usage();
-        this.steps = steps;
+        this.listener = listener;
     }
 
     /**
@@ -46,7 +43,7 @@ public final class Packer {
             return;
         }
         if (!plan.policy().allows(Capability.PACK)) {
-            steps.needed(Step.PACK, plan.policy(), usage.all(), 0, jvm.nowMs());
+            listener.packed(plan.policy(), usage.all(), 0);
             return;
         }
         long[] entries = logs.all().stream()
@@ -115,7 +112,7 @@ public final class Packer {
     }
 
     /**
-     * Tells the {@link StepReporter} that entries were packed, so that it can warn the operator.
+     * Tells the listener that entries were packed.
      *
      * @param usedBytes the size of producer state before these entries were packed
      */
@@ -123,7 +120,7 @@ public final class Packer {
         Policy policy = planner.policy();
         // If the mode packs only while logs load, the messages about those loads say so.
         if (entries > 0 && policy.allows(Capability.PACK)) {
-            steps.needed(Step.PACK, policy, usedBytes, entries, jvm.nowMs());
+            listener.packed(policy, usedBytes, entries);
         }
     }
 

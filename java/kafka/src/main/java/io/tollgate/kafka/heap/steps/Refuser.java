@@ -16,7 +16,6 @@ import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.TrackedLog;
 import io.tollgate.kafka.heap.state.Usage;
 import io.tollgate.kafka.heap.steps.ProducerOwners.Owner;
-import io.tollgate.kafka.heap.steps.StepReporter.Step;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.report.Member;
 import io.tollgate.kafka.report.RecentClients;
@@ -37,20 +36,18 @@ public final class Refuser {
     private final Brokers brokers;
     private final Usage usage;
     private final Ledger ledger;
-    private final ClientCharges clientCharges;
-    private final StepReporter steps;
+    private final AdmissionListener listener;
     private final ProducerOwners owners = new ProducerOwners();
     private final RecentClients clients = new RecentClients();
     private final ChargedPartitions charged;
 
-    public Refuser(HeapState heap, Ledger ledger, ClientCharges clientCharges, StepReporter steps) {
+    public Refuser(HeapState heap, Ledger ledger, AdmissionListener listener) {
         this.jvm = heap.jvm();
         this.planner = heap.planner();
         this.brokers = heap.brokers();
         this.usage = heap.usage();
         this.ledger = ledger;
-        this.clientCharges = clientCharges;
-        this.steps = steps;
+        this.listener = listener;
         this.charged = new ChargedPartitions(heap.jvm().secret());
     }
 
@@ -149,7 +146,7 @@ public final class Refuser {
      * leads the partition. Other leaders charge the entries in their partitions.
      */
     public void chargeEntry(TrackedLog log, long producerId) {
-        Owner owner = log.isLoading() ? null : owners.get(producerId);
+        Owner owner = log.isLoading() || !planner.policy().isOn() ? null : owners.get(producerId);
         if (owner != null && brokers.replicasIfLeader(log.state()) > 0 && !owner.takePrepaid()) {
             int blocked = blockedDirectories().contains(log.state().disk()) ? 1 : 0;
             chargeEntries(owner.requester, clients.use(owner.client), new NewEntries(1, blocked), 0, jvm.nowMs());
@@ -183,7 +180,7 @@ public final class Refuser {
     private long waitMs(Requester requester, Amounts amounts, Plan plan, long nowMs) {
         long waitMs = ledger.waitMs(requester, amounts, plan, nowMs);
         if (waitMs > 0) {
-            steps.needed(Step.REFUSE, plan.policy(), usage.all(), 1, nowMs);
+            listener.refused(plan.policy(), nowMs);
         }
         return waitMs;
     }
@@ -199,7 +196,7 @@ public final class Refuser {
         if (unlimitedBytes > 0) {
             Amounts unlimited = Amounts.NONE.plus(Kind.PACKED, unlimitedBytes);
             ledger.chargeAccounts(requester, unlimited, plan, nowMs);
-            clientCharges.add(requester.user(), client, unlimited, plan, nowMs);
+            listener.charged(requester.user(), client, unlimited, plan, nowMs);
         }
     }
 
@@ -207,13 +204,12 @@ public final class Refuser {
         Plan plan = planner.latest();
         if (plan.policy().isOn() && amounts.of(Kind.ALL) > 0) {
             ledger.charge(requester, amounts, plan, nowMs);
-            clientCharges.add(requester.user(), client, amounts, plan, nowMs);
+            listener.charged(requester.user(), client, amounts, plan, nowMs);
         }
     }
 
     public void sweep(Plan plan, long nowMs) {
         ledger.sweep(plan, nowMs);
-        clientCharges.sweep(nowMs);
         charged.sweep(Accounts.windowMs(plan, Kind.TRANSACTIONS), nowMs);
     }
 }

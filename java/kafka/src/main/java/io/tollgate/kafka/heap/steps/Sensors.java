@@ -9,9 +9,9 @@ import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.heap.policy.Plan;
 import io.tollgate.kafka.heap.policy.Policy;
 import io.tollgate.kafka.heap.state.HeapState;
+import io.tollgate.kafka.heap.state.KeepListener;
 import io.tollgate.kafka.heap.state.Planner;
 import io.tollgate.kafka.heap.state.Usage;
-import io.tollgate.kafka.heap.steps.StepReporter.Step;
 import io.tollgate.kafka.jvm.Jvm;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -39,7 +39,7 @@ public final class Sensors {
 
     private final Usage usage;
     private final Jvm jvm;
-    private final StepReporter steps;
+    private final KeepListener listener;
     private final Planner planner;
     private final Parts parts;
     private final List<QuotaSensors> watched = new CopyOnWriteArrayList<>();
@@ -49,10 +49,10 @@ public final class Sensors {
     private boolean isInRound;
     private long nextRoundMs = Long.MIN_VALUE;
 
-    public Sensors(HeapState heap, StepReporter steps) {
+    public Sensors(HeapState heap, KeepListener listener) {
         this.usage = heap.usage();
         this.jvm = heap.jvm();
-        this.steps = steps;
+        this.listener = listener;
         this.planner = heap.planner();
         this.parts = heap.parts();
     }
@@ -88,7 +88,7 @@ public final class Sensors {
         isInRound = false;
         long removed = isDue && policy.allows(Capability.PACK) ? continueRound() : 0;
         if (removed > 0 || isOver && !policy.allows(Capability.PACK)) {
-            steps.needed(Step.EXPIRE_SENSORS, policy, usedBytes, removed, jvm.nowMs());
+            listener.removedSensors(policy, usedBytes, removed);
         }
     }
 

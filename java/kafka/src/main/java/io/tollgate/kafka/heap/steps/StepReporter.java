@@ -124,7 +124,7 @@ public final class StepReporter {
      *     their size
      * @param count the number of entries, sensors or requests that the step affected
      */
-    synchronized void needed(Step step, Policy policy, long usedBytes, long count, long nowMs) {
+    private synchronized void needed(Step step, Policy policy, long usedBytes, long count, long nowMs) {
         endThose(active -> !active.outlasts(policy), policy);
         boolean isTaken = policy.allows(step.needs);
         Map<Step, ActiveStep> steps = isTaken ? taken : announced;
@@ -136,6 +136,21 @@ public final class StepReporter {
         logBeginning(active, policy);
         active.neededMs = nowMs;
         active.count += count;
+    }
+
+    /** Notes that entries were packed, or would be in another mode. */
+    public void packed(Policy policy, long usedBytes, long entries, long nowMs) {
+        needed(Step.PACK, policy, usedBytes, entries, nowMs);
+    }
+
+    /** Notes that idle sensors were removed, or would be in another mode. */
+    public void removedSensors(Policy policy, long usedBytes, long sensors, long nowMs) {
+        needed(Step.EXPIRE_SENSORS, policy, usedBytes, sensors, nowMs);
+    }
+
+    /** Notes that a request was refused, or would be in another mode. */
+    public void refused(Policy policy, long usedBytes, long nowMs) {
+        needed(Step.REFUSE, policy, usedBytes, 1, nowMs);
     }
 
     /** Notes that transactional IDs were packed, or would be in another mode. */

@@ -9,7 +9,7 @@ import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.LogOnDisk;
 import io.tollgate.kafka.heap.sim.Simulation;
-import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
+import io.tollgate.kafka.heap.steps.BrokerNotes.GuardedBroker;
 import io.tollgate.kafka.log.Lines;
 import java.io.IOException;
 import java.nio.file.Files;

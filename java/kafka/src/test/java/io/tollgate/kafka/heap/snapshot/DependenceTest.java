@@ -13,7 +13,7 @@ import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.sim.FakeMachine;
 import io.tollgate.kafka.heap.sim.LogOnDisk;
 import io.tollgate.kafka.heap.sim.Simulation;
-import io.tollgate.kafka.heap.state.Brokers.GuardedBroker;
+import io.tollgate.kafka.heap.steps.BrokerNotes.GuardedBroker;
 import io.tollgate.kafka.ids.IdForm;
 import io.tollgate.kafka.ids.IdMap;
 import io.tollgate.kafka.ids.IdTotals;

@@ -1,4 +1,4 @@
-package io.tollgate.kafka.heap.snapshot;
+package io.tollgate.kafka.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

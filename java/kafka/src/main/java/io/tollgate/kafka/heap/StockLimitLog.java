@@ -1,4 +1,4 @@
-package io.tollgate.kafka.heap.snapshot;
+package io.tollgate.kafka.heap;
 
 import io.tollgate.kafka.log.AgentLog;
 

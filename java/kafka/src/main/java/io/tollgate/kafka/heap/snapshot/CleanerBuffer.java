@@ -1,4 +1,4 @@
-package io.tollgate.kafka.heap;
+package io.tollgate.kafka.heap.snapshot;
 
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.KafkaLimits;
@@ -51,7 +51,7 @@ public final class CleanerBuffer {
      *
      * @param stockBytes returns the bytes that producer state would take if nothing were packed
      */
-    CleanerBuffer(Jvm jvm, Supplier<Policy> policyInForce, LongSupplier stockBytes) {
+    public CleanerBuffer(Jvm jvm, Supplier<Policy> policyInForce, LongSupplier stockBytes) {
         this.jvm = jvm;
         this.policyInForce = policyInForce;
         this.stockBytes = stockBytes;
@@ -70,7 +70,7 @@ public final class CleanerBuffer {
      * would exceed the heap budget if none were packed. Call it whenever a loading log has gained
      * entries.
      */
-    synchronized void hold() {
+    public synchronized void hold() {
         Policy policy = policyInForce.get();
         boolean mayHold = isExpected && !isSettled && policy.allows(Capability.PACK);
         if (mayHold && stockBytes.getAsLong() > policy.loadLimits().budget()) {
@@ -111,7 +111,7 @@ public final class CleanerBuffer {
      * Drops the strong references after startup, so that the collector may free any buffer that no
      * cleaner has taken.
      */
-    synchronized void unpin() {
+    public synchronized void unpin() {
         pinned.clear();
     }
 }
