@@ -7,8 +7,8 @@ import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.Budget;
 import io.tollgate.kafka.heap.BudgetMember;
-import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.heap.HeapGuard;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.Faults;
@@ -60,7 +60,7 @@ public final class Guard implements BrokerGuard {
             Settings settings,
             LiveQuotas liveQuotas,
             OldProducers oldProducers,
-            HeapBudget budget,
+            Budget budget,
             HeapAdapter heapAdapter) {
         this.broker = broker;
         this.jvm = budget.jvm();
@@ -76,7 +76,7 @@ public final class Guard implements BrokerGuard {
         QuotaCommand commands = new QuotaCommand(broker::properties);
         this.throttles = new ThrottleLog(context, liveQuotas, clients, commands);
         this.quota = new ProducerIdQuota(context, engine, liveQuotas, users, clients, throttles);
-        this.member = new BudgetMember(context, budget, heapAdapter, user -> clients.howMany(user, clock.getAsLong()));
+        this.member = budget.newMember(context, heapAdapter, user -> clients.howMany(user, clock.getAsLong()));
         HeapGuard heap = member.guard();
         this.waits = new TransactionalWaits(context, quota);
         this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota, waits, heap);

@@ -2,8 +2,8 @@ package io.tollgate.kafka.guard;
 
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.config.Settings;
+import io.tollgate.kafka.heap.Budget;
 import io.tollgate.kafka.heap.BudgetMember;
-import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.report.Context;
 
 /**
@@ -17,9 +17,9 @@ public final class PackingGuard implements BrokerGuard {
     private final BudgetMember heap;
     private final Status status;
 
-    public PackingGuard(Settings settings, HeapBudget budget, HeapAdapter adapter) {
+    public PackingGuard(Settings settings, Budget budget, HeapAdapter adapter) {
         this.context = Context.of(settings, budget.jvm()::nowMs);
-        this.heap = new BudgetMember(context, budget, adapter, user -> "");
+        this.heap = budget.newMember(context, adapter, user -> "");
         this.status = new Status(context, heap, budget.parts());
         try {
             heap.start(settings);

@@ -16,15 +16,17 @@ import io.tollgate.kafka.heap.steps.Merger;
 import io.tollgate.kafka.heap.steps.Refuser;
 import io.tollgate.kafka.heap.steps.StepMessages;
 import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.report.Context;
 import io.tollgate.kafka.seen.OldProducers;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 
 /**
  * The root object of the heap budget, of which each JVM has one. It creates and connects the
  * components, and has no rule of its own. No component refers back to it.
  */
-public final class HeapBudget {
-    // These fields are package-private for BudgetMember and for tests.
+public final class HeapBudget implements Budget {
+    // These fields are package-private for BrokerMembership and for tests.
     final HeapState heap;
     final Ledger ledger = new Ledger();
     final Explainer explainer;
@@ -59,13 +61,19 @@ public final class HeapBudget {
         keeper.startThread();
     }
 
-    /** Returns the access to the JVM's clocks and threads, which tests replace. */
+    @Override
     public Jvm jvm() {
         return heap.jvm();
     }
 
+    @Override
     public Parts parts() {
         return heap.parts();
+    }
+
+    @Override
+    public BudgetMember newMember(Context context, HeapAdapter adapter, UnaryOperator<String> newIds) {
+        return new BrokerMembership(context, this, adapter, newIds);
     }
 
     HeapGuard newGuard(HeapAdapter adapter, long maxThrottleMs) {
