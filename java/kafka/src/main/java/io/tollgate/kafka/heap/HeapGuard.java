@@ -46,7 +46,7 @@ public final class HeapGuard {
 
     private final AtomicLong refusalsSent = new AtomicLong();
 
-    HeapGuard(
+    public HeapGuard(
             Planner planner,
             Coordinators coordinators,
             Refuser refuser,
@@ -182,11 +182,11 @@ public final class HeapGuard {
         return gauge.get();
     }
 
-    long refusalsDecided() {
+    public long refusalsDecided() {
         return refusalsDecided.get();
     }
 
-    long refusalsSent() {
+    public long refusalsSent() {
         return refusalsSent.get();
     }
 }

@@ -79,7 +79,7 @@ public final class IdPacker implements IdMap.Owner {
     }
 
     /** Stops counting the maps that Kafka has dropped, and counts the others. */
-    void recount() {
+    public void recount() {
         List<Tracked> all = List.copyOf(tracked);
         while (!all.isEmpty()) {
             Object manager = all.get(0).manager.get();
@@ -159,7 +159,7 @@ public final class IdPacker implements IdMap.Owner {
      * Packs the IDs that no request or load has packed, and reports the step. Returns whether more
      * may be left. Only the background thread calls it.
      */
-    boolean tick(Policy policy) {
+    public boolean tick(Policy policy) {
         int count = 0;
         if (ForcedPacking.packsAll()) {
             holds.releaseUnchanged();

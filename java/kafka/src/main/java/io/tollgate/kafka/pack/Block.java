@@ -9,7 +9,7 @@ import java.util.List;
 public final class Block extends Chunk {
     /**
      * The bytes of heap that a block takes beside its encoded entries: this object, its array's
-     * header and its slot in a {@link Page}, without compressed pointers.
+     * header and its slot in a {@code Page}, without compressed pointers.
      */
     private static final int OVERHEAD_BYTES = 72 + 16 + 8;
 
@@ -23,16 +23,16 @@ public final class Block extends Chunk {
     private final byte[] bytes;
 
     /** Encodes these entries, which must be sorted by producer ID. */
-    Block(List<PackedEntry> entries) {
+    public Block(List<PackedEntry> entries) {
         this(Bounds.of(entries), BlockFormat.encode(entries));
     }
 
     /** Encodes entries straight from the bytes of Kafka's snapshot, with no object for each. */
-    Block(NonTransactionalRows rows) {
+    public Block(NonTransactionalRows rows) {
         this(Bounds.of(rows), BlockFormat.encode(rows));
     }
 
-    Block(Bounds bounds, byte[] bytes) {
+    public Block(Bounds bounds, byte[] bytes) {
         super(bounds);
         this.bytes = bytes;
     }
@@ -44,7 +44,7 @@ public final class Block extends Chunk {
      *
      * @throws DamagedException if the bytes are not a valid block
      */
-    static Block load(byte[] bytes) {
+    public static Block load(byte[] bytes) {
         List<PackedEntry> entries = BlockFormat.decode(bytes);
         boolean hasChanged = false;
         for (int i = 0; i < entries.size(); i++) {
@@ -69,7 +69,7 @@ public final class Block extends Chunk {
     }
 
     /** Whether all entries of this block have expired. */
-    boolean hasFullyExpired(long nowMs, long expirationMs) {
+    public boolean hasFullyExpired(long nowMs, long expirationMs) {
         return newestTimeMs() <= nowMs - expirationMs;
     }
 
@@ -79,12 +79,12 @@ public final class Block extends Chunk {
     }
 
     @Override
-    List<Block> blocks() {
+    public List<Block> blocks() {
         return List.of(this);
     }
 
     @Override
-    PackedEntry entryOf(long producerId) {
+    public PackedEntry entryOf(long producerId) {
         int index = indexOf(producerId);
         return index < 0 ? null : BlockFormat.entryAt(bytes, 0, index, producerId);
     }
@@ -93,22 +93,22 @@ public final class Block extends Chunk {
      * Returns a block that also has this entry, without decoding the others. Returns null if this
      * block is full, or has an entry of that producer.
      */
-    Block with(PackedEntry entry) {
+    public Block with(PackedEntry entry) {
         byte[] more = count() == BlockFormat.MAX_ENTRIES ? null : BlockFormat.insert(bytes, entry);
         return more == null ? null : new Block(Bounds.of(this, entry), more);
     }
 
     /** Returns the index of this producer's entry in {@link #entries}, or -1 if it has none. */
-    int indexOf(long producerId) {
+    public int indexOf(long producerId) {
         return producerId > lastId() ? -1 : BlockFormat.indexOf(bytes, 0, producerId);
     }
 
-    byte[] bytes() {
+    public byte[] bytes() {
         return bytes;
     }
 
     @Override
-    long fileBytes() {
+    public long fileBytes() {
         return heapBytes();
     }
 

@@ -12,7 +12,7 @@ import java.util.List;
 
 /**
  * The encoding of a {@link Block} of producer entries, in the heap and on disk. It is a stored
- * format, which the command-line tool reads too. So a change needs a new version of {@link
+ * format, which the command-line tool reads too. So a change needs a new version of {@code
  * PackedFile}.
  *
  * <p>Each value is stored as its difference from what the earlier values predict, in as few bytes
@@ -42,8 +42,8 @@ import java.util.List;
  * own          bit 0x20       0         time + own is the entry's last timestamp
  * </pre>
  */
-final class BlockFormat {
-    static final int MAX_ENTRIES = 128;
+public final class BlockFormat {
+    public static final int MAX_ENTRIES = 128;
 
     // The flags, an entry's first byte: its number of batches, and which optional fields follow.
     private static final int BATCH_COUNT = 0x07;
@@ -143,7 +143,7 @@ final class BlockFormat {
      *
      * @throws DamagedException if the bytes are not a valid block
      */
-    static List<PackedEntry> decode(byte[] bytes) {
+    public static List<PackedEntry> decode(byte[] bytes) {
         Reader in = new Reader(bytes, 0);
         long[] ids = new long[in.count()];
         for (int i = 0; i < ids.length; i++) {
@@ -166,7 +166,7 @@ final class BlockFormat {
      * Returns the index of a producer's entry in the block that begins at {@code at}, or -1.
      * Decodes only the IDs.
      */
-    static int indexOf(byte[] bytes, int at, long producerId) {
+    public static int indexOf(byte[] bytes, int at, long producerId) {
         Reader in = new Reader(bytes, at);
         int count = in.count();
         long id = 0;
@@ -185,7 +185,7 @@ final class BlockFormat {
      *
      * @param index the result of {@link #indexOf} for this producer ID
      */
-    static PackedEntry entryAt(byte[] bytes, int at, int index, long producerId) {
+    public static PackedEntry entryAt(byte[] bytes, int at, int index, long producerId) {
         Reader in = new Reader(bytes, at);
         in.skipNumbers(in.count());
         for (int i = 0; i < index; i++) {
@@ -195,7 +195,7 @@ final class BlockFormat {
     }
 
     /** Returns the last timestamp of each entry in the block that begins at {@code at}. */
-    static long[] lastTimesAt(byte[] bytes, int at) {
+    public static long[] lastTimesAt(byte[] bytes, int at) {
         Reader in = new Reader(bytes, at);
         long[] timesMs = new long[in.count()];
         in.skipNumbers(timesMs.length);
@@ -206,12 +206,12 @@ final class BlockFormat {
     }
 
     /** Returns the number of entries in the block that begins at {@code at}. */
-    static int countAt(byte[] bytes, int at) {
+    public static int countAt(byte[] bytes, int at) {
         return new Reader(bytes, at).count();
     }
 
     /** Returns the first producer ID of the block that begins at {@code at}. */
-    static long firstIdAt(byte[] bytes, int at) {
+    public static long firstIdAt(byte[] bytes, int at) {
         Reader in = new Reader(bytes, at);
         in.count();
         return in.unsigned();

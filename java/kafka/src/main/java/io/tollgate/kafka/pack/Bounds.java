@@ -3,7 +3,7 @@ package io.tollgate.kafka.pack;
 import java.util.List;
 
 /** Collects the counts and bounds of a {@link Chunk}. Add its parts in the order of their IDs. */
-final class Bounds {
+public final class Bounds {
     long firstId;
     long lastId;
     int count;
@@ -12,7 +12,7 @@ final class Bounds {
     long newestTimeMs = Long.MIN_VALUE;
     long highestNonTransactionalRank = Long.MIN_VALUE;
 
-    static Bounds of(List<PackedEntry> entries) {
+    public static Bounds of(List<PackedEntry> entries) {
         Bounds bounds = new Bounds();
         for (PackedEntry entry : entries) {
             bounds.add(entry.producerId(), entry.lastTimeMs(), entry.isTransactional(), entry.rank());
@@ -28,7 +28,7 @@ final class Bounds {
         return bounds;
     }
 
-    static Bounds of(Chunk chunk) {
+    public static Bounds of(Chunk chunk) {
         Bounds bounds = new Bounds();
         bounds.add(chunk);
         return bounds;
@@ -41,6 +41,29 @@ final class Bounds {
         bounds.firstId = Math.min(chunk.firstId(), entry.producerId());
         bounds.lastId = Math.max(chunk.lastId(), entry.producerId());
         return bounds;
+    }
+
+    /** Returns the bounds of a chunk without any timestamp. {@link #addTime} adds those. */
+    public static Bounds withoutTimes(Chunk chunk) {
+        Bounds bounds = of(chunk);
+        bounds.oldestTimeMs = Long.MAX_VALUE;
+        bounds.newestTimeMs = Long.MIN_VALUE;
+        return bounds;
+    }
+
+    /** Returns the bounds of a part of a chunk whose entries are all transactional, or all not. */
+    public static Bounds ofPart(Chunk chunk, long firstId, long lastId, int count) {
+        Bounds bounds = of(chunk);
+        bounds.firstId = firstId;
+        bounds.lastId = lastId;
+        bounds.count = count;
+        bounds.transactionalCount = Math.min(count, chunk.transactionalCount());
+        return bounds;
+    }
+
+    /** Returns the number of entries that were added so far. */
+    public int count() {
+        return count;
     }
 
     private void add(long producerId, long timeMs, boolean isTransactional, long rank) {
@@ -56,12 +79,12 @@ final class Bounds {
     }
 
     /** Widens the bounds of the timestamps, so that they include an entry's last one. */
-    void addTime(long timeMs) {
+    public void addTime(long timeMs) {
         oldestTimeMs = Math.min(oldestTimeMs, Block.forExpiry(timeMs));
         newestTimeMs = Math.max(newestTimeMs, Block.forExpiry(timeMs));
     }
 
-    void add(Chunk chunk) {
+    public void add(Chunk chunk) {
         firstId = count == 0 ? chunk.firstId() : firstId;
         lastId = chunk.lastId();
         count += chunk.count();

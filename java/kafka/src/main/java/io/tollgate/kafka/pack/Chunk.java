@@ -4,7 +4,7 @@ import java.util.List;
 
 /**
  * An immutable group of packed entries with neighbouring producer IDs: a {@link Block} in the heap,
- * or an {@link Extent} on disk. It keeps the bounds of their IDs, timestamps and {@linkplain
+ * or an {@code Extent} on disk. It keeps the bounds of their IDs, timestamps and {@linkplain
  * PackedEntry#rank ranks}, so that a search can skip it without decoding it.
  *
  * <p>The bounds may be wider than the entries need, and an extent's counts include the entries that
@@ -20,7 +20,7 @@ public abstract class Chunk {
     private final long newestTimeMs;
     private final long highestNonTransactionalRank;
 
-    Chunk(Bounds bounds) {
+    protected Chunk(Bounds bounds) {
         firstId = bounds.firstId;
         lastId = bounds.lastId;
         count = bounds.count;
@@ -34,24 +34,24 @@ public abstract class Chunk {
     public abstract List<PackedEntry> entries();
 
     /** Returns this producer's entry, or null. It decodes no other entry. */
-    abstract PackedEntry entryOf(long producerId);
+    public abstract PackedEntry entryOf(long producerId);
 
     /** Returns the entries as blocks, sorted by producer ID. It decodes as few as it can. */
-    abstract List<Block> blocks();
+    public abstract List<Block> blocks();
 
     /** Returns a high estimate of the bytes that the entries take in a file. */
-    abstract long fileBytes();
+    public abstract long fileBytes();
 
     /** Whether the entries are in a file that is closed, so that each read of them fails. */
-    boolean isClosed() {
+    public boolean isClosed() {
         return false;
     }
 
-    long firstId() {
+    public long firstId() {
         return firstId;
     }
 
-    long lastId() {
+    public long lastId() {
         return lastId;
     }
 
@@ -60,24 +60,24 @@ public abstract class Chunk {
     }
 
     /** Returns the number of the transactional entries, or of the others. */
-    int count(boolean areTransactional) {
+    public int count(boolean areTransactional) {
         return areTransactional ? transactionalCount : count - transactionalCount;
     }
 
-    int transactionalCount() {
+    public int transactionalCount() {
         return transactionalCount;
     }
 
-    long oldestTimeMs() {
+    public long oldestTimeMs() {
         return oldestTimeMs;
     }
 
-    long newestTimeMs() {
+    public long newestTimeMs() {
         return newestTimeMs;
     }
 
     /** Returns an upper bound on the ranks of the transactional entries, or of the others. */
-    long highestRank(boolean areTransactional) {
+    public long highestRank(boolean areTransactional) {
         return areTransactional ? newestTimeMs : highestNonTransactionalRank;
     }
 }

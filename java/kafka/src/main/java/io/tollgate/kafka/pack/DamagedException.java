@@ -7,7 +7,7 @@ package io.tollgate.kafka.pack;
 public class DamagedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    DamagedException(String message) {
+    public DamagedException(String message) {
         super(message);
     }
 }

@@ -25,7 +25,7 @@ import java.util.stream.LongStream;
  * PackedFile}, and a load <i>adopts</i> that file as a run.
  *
  * <p>A failed read throws, and never means "no entry". Thread-safe. The monitor is taken after that
- * of the {@link ProducerMap}.
+ * of the {@code ProducerMap}.
  */
 public final class EntryStore {
     /**
@@ -72,7 +72,7 @@ public final class EntryStore {
      *
      * @param failed reports a failed read, and returns the exception to throw for it
      */
-    EntryStore(Supplier<RunPool> pool, Function<IOException, RuntimeException> failed) {
+    public EntryStore(Supplier<RunPool> pool, Function<IOException, RuntimeException> failed) {
         files = new RunFiles(pool, failed);
     }
 
@@ -118,12 +118,12 @@ public final class EntryStore {
     }
 
     /** Whether the store may have this producer ID or a higher one. Most new IDs are above all. */
-    boolean reaches(long producerId) {
+    public boolean reaches(long producerId) {
         return entries > 0 && producerId <= highestId;
     }
 
     /** Returns this producer's entry, or null if the store has none. */
-    PackedEntry find(long producerId) {
+    public PackedEntry find(long producerId) {
         Run.Location location = reaches(producerId) ? locate(producerId) : null;
         return location == null ? null : location.found().entry();
     }
@@ -150,7 +150,7 @@ public final class EntryStore {
     }
 
     /** Removes this producer's entry, if the store has one. If this throws, the entry stays. */
-    synchronized void remove(long producerId) {
+    public synchronized void remove(long producerId) {
         Run.Location location = locate(producerId);
         if (location != null) {
             location.run().remove(location);
@@ -159,7 +159,7 @@ public final class EntryStore {
     }
 
     /** Removes the entries of these producer IDs, as far as the store has them. */
-    synchronized void removeAll(LongStream producerIds) {
+    public synchronized void removeAll(LongStream producerIds) {
         if (!runs.isEmpty()) {
             long[] sorted = producerIds.sorted().toArray();
             runs.forEach(run -> run.remove(sorted));
@@ -173,7 +173,7 @@ public final class EntryStore {
      *
      * @param blocks sorted blocks, none of whose producers has an entry in the store
      */
-    synchronized long add(List<Block> blocks, Path disk) throws IOException {
+    public synchronized long add(List<Block> blocks, Path disk) throws IOException {
         Run newest = runs.isEmpty() ? null : runs.get(runs.size() - 1);
         boolean rewritesNewest = newest != null && newest.merge == null && newest.liveBytes() < SMALL_RUN_BYTES;
         Run run = files.write(List.of(List.copyOf(blocks), rewritesNewest ? newest.chunks() : List.of()), disk);
@@ -191,7 +191,7 @@ public final class EntryStore {
      * @param isLive whether an entry of the file belongs in the store
      * @return false if no hard link can be created. The caller must then copy the entries
      */
-    synchronized boolean adopt(PackedFile file, Path disk, Predicate<PackedEntry> isLive) throws IOException {
+    public synchronized boolean adopt(PackedFile file, Path disk, Predicate<PackedEntry> isLive) throws IOException {
         Run run = files.adopt(file, disk, isLive);
         if (run != null) {
             replace(List.of(), run);
@@ -216,7 +216,7 @@ public final class EntryStore {
     }
 
     /** Removes the entries up to this timestamp. Reads nothing. The caller holds the log's lock. */
-    synchronized void expire(long upToMs) {
+    public synchronized void expire(long upToMs) {
         for (Run run : List.copyOf(runs)) {
             run.expire(upToMs);
             if (run.entries() == 0) {
@@ -262,7 +262,7 @@ public final class EntryStore {
     /**
      * Returns the extents of each run. They stay readable while the caller holds the log's lock.
      */
-    synchronized List<List<Chunk>> chunks() {
+    public synchronized List<List<Chunk>> chunks() {
         return runs.stream().map(Run::chunks).toList();
     }
 
@@ -315,7 +315,7 @@ public final class EntryStore {
         runs.forEach(run -> run.file.close());
     }
 
-    synchronized void clear() {
+    public synchronized void clear() {
         close();
         runs.clear();
         changed();

@@ -92,7 +92,7 @@ final class Extent extends Chunk {
     }
 
     @Override
-    long fileBytes() {
+    public long fileBytes() {
         return length;
     }
 
@@ -119,13 +119,13 @@ final class Extent extends Chunk {
     }
 
     @Override
-    PackedEntry entryOf(long producerId) {
+    public PackedEntry entryOf(long producerId) {
         Found found = find(producerId);
         return found == null ? null : found.entry;
     }
 
     @Override
-    boolean isClosed() {
+    public boolean isClosed() {
         return file.isClosed();
     }
 
@@ -175,9 +175,7 @@ final class Extent extends Chunk {
      */
     Extent sweep() {
         BitSet more = copyOfRemoved();
-        Bounds bounds = Bounds.of(this);
-        bounds.oldestTimeMs = Long.MAX_VALUE;
-        bounds.newestTimeMs = Long.MIN_VALUE;
+        Bounds bounds = Bounds.withoutTimes(this);
         for (Slice slice : read()) {
             int index = slice.firstIndex;
             for (long timeMs : BlockFormat.lastTimesAt(slice.bytes, slice.at)) {
@@ -212,7 +210,7 @@ final class Extent extends Chunk {
     }
 
     @Override
-    List<Block> blocks() {
+    public List<Block> blocks() {
         List<Slice> slices = read();
         List<Block> blocks = new ArrayList<>(slices.size());
         for (int i = 0; i < slices.size(); i++) {
@@ -244,12 +242,7 @@ final class Extent extends Chunk {
         if (count(true) > 0 && count(false) > 0) {
             return Bounds.of(decode(slice));
         }
-        Bounds bounds = Bounds.of(this);
-        bounds.firstId = slice.firstId;
-        bounds.lastId = lastId;
-        bounds.count = slice.count;
-        bounds.transactionalCount = Math.min(slice.count, transactionalCount());
-        return bounds;
+        return Bounds.ofPart(this, slice.firstId, lastId, slice.count);
     }
 
     private boolean isExpired(long lastTimeMs) {
@@ -303,7 +296,7 @@ final class Extent extends Chunk {
 
         /** Marks the entry at this index of the next block as removed. */
         void remove(int indexInBlock) {
-            removed.set(bounds.count + indexInBlock);
+            removed.set(bounds.count() + indexInBlock);
         }
 
         void dropExtraBatches() {

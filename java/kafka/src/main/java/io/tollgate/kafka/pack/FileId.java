@@ -8,4 +8,4 @@ package io.tollgate.kafka.pack;
  * @param offset the offset of the file's snapshot
  * @param number a random number, or in format version 1 the file's checksum
  */
-record FileId(long offset, int number) {}
+public record FileId(long offset, int number) {}

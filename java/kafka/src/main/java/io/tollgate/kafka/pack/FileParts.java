@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /** Reads and writes parts of a file, with little memory. */
-final class FileParts {
+public final class FileParts {
     static final int BUFFER_BYTES = 1 << 16;
 
     private FileParts() {}
@@ -50,7 +50,7 @@ final class FileParts {
     }
 
     /** Forces a file or a directory to the disk (fsync). */
-    static void sync(Path path) throws IOException {
+    public static void sync(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             file.force(true);
         }

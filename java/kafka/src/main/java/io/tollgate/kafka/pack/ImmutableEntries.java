@@ -32,7 +32,7 @@ public record ImmutableEntries(
     }
 
     /** Returns the chunks of all packed entries in a new list: those on disk, then the others. */
-    List<Chunk> chunks() {
+    public List<Chunk> chunks() {
         List<Chunk> chunks = new ArrayList<>();
         stored.forEach(chunks::addAll);
         chunks.addAll(packed.blocks());
@@ -40,7 +40,7 @@ public record ImmutableEntries(
     }
 
     /** Returns a view of all entries, the unpacked ones first. It decodes one chunk at a time. */
-    Collection<PackedEntry> all() {
+    public Collection<PackedEntry> all() {
         return new AbstractCollection<>() {
             @Override
             public Iterator<PackedEntry> iterator() {

@@ -24,13 +24,13 @@ import java.util.zip.CRC32C;
  * @param count the number of entries in the snapshot, including the link
  * @param link the link, or null if the snapshot has all entries of its log
  */
-record KafkaSnapshot(Path path, int count, Link link) {
+public record KafkaSnapshot(Path path, int count, Link link) {
     // The file: a version, a checksum of the rest, the number of entries, and the entries.
     private static final short VERSION = 1;
     private static final int CHECKSUM_AT = 2;
     private static final int COUNT_AT = 6;
     private static final int ENTRIES_AT = 10;
-    static final int ENTRY_BYTES = 46;
+    public static final int ENTRY_BYTES = 46;
     private static final int ENTRIES_IN_BUFFER = FileParts.BUFFER_BYTES / ENTRY_BYTES;
 
     /**
@@ -45,7 +45,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
      * @param isComplete whether the packed file also has the snapshot's own entries, except those
      *     with an open transaction
      */
-    record Link(int number, int entries, long newestMs, boolean isComplete) {
+    public record Link(int number, int entries, long newestMs, boolean isComplete) {
         /** The version of a link to a complete file. Any other link has -1 in that place. */
         private static final short COMPLETE = 2;
 
@@ -55,7 +55,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
         private static final int ENTRIES_IN_ENTRY = 22;
 
         /** Whether the packed file may have an entry that has not expired. */
-        boolean mayHaveUnexpired(long nowMs, long expirationMs) {
+        public boolean mayHaveUnexpired(long nowMs, long expirationMs) {
             return newestMs < 0 || newestMs > nowMs - expirationMs;
         }
 
@@ -80,7 +80,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
     }
 
     /** Returns the size in bytes of a snapshot with this number of entries. */
-    static long bytesOf(long entries) {
+    public static long bytesOf(long entries) {
         return ENTRIES_AT + entries * ENTRY_BYTES;
     }
 
@@ -88,7 +88,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
      * Reads a snapshot's header and link. Returns null if the file is too short for a header or has
      * an unknown version, so that Kafka has to deal with it.
      */
-    static KafkaSnapshot open(Path path) throws IOException {
+    public static KafkaSnapshot open(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             if (file.size() < ENTRIES_AT) {
                 return null;
@@ -108,7 +108,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
      *
      * @throws DamagedException if Kafka would call the file corrupt
      */
-    void check() throws IOException {
+    public void check() throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             long size = file.size();
             if (count < 0 || bytesOf(count) > size) {
@@ -125,7 +125,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
      * Passes the bytes of all entries except the link to the consumer, in chunks of whole entries.
      * All chunks reuse one buffer.
      */
-    void forEachChunk(Consumer<ByteBuffer> chunks) throws IOException {
+    public void forEachChunk(Consumer<ByteBuffer> chunks) throws IOException {
         ByteBuffer buffer = ByteBuffer.allocate(ENTRIES_IN_BUFFER * ENTRY_BYTES);
         try (FileChannel file = FileChannel.open(path)) {
             for (long next = link == null ? 0 : 1; next < count; next += ENTRIES_IN_BUFFER) {
@@ -136,7 +136,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
     }
 
     /** Returns the producer IDs of {@code size} entries, spread evenly over the file. */
-    long[] sampleIds(int size) throws IOException {
+    public long[] sampleIds(int size) throws IOException {
         long[] ids = new long[size];
         try (FileChannel file = FileChannel.open(path)) {
             for (int i = 0; i < size; i++) {
@@ -149,7 +149,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
     }
 
     /** Reads the entry at the buffer's position, and moves the position past it. */
-    static PackedEntry get(ByteBuffer buffer) {
+    public static PackedEntry get(ByteBuffer buffer) {
         long producerId = buffer.getLong();
         short epoch = buffer.getShort();
         int lastSequence = buffer.getInt();
@@ -168,7 +168,7 @@ record KafkaSnapshot(Path path, int count, Link link) {
      * @param link the link to the packed file, or null if these are all entries of the log
      * @param sync whether to force the file to the disk
      */
-    static void write(Path path, Link link, Collection<PackedEntry> entries, boolean sync) throws IOException {
+    public static void write(Path path, Link link, Collection<PackedEntry> entries, boolean sync) throws IOException {
         try (FileChannel file = FileChannel.open(path, CREATE, WRITE, TRUNCATE_EXISTING)) {
             file.position(COUNT_AT);
             CRC32C checksum = new CRC32C();

@@ -18,7 +18,7 @@ public final class LastBatches {
      */
     public record LastBatch(short epoch, long lastOffset) {
         /** Returns the last batch of an entry, and null for null. */
-        static LastBatch of(PackedEntry entry) {
+        public static LastBatch of(PackedEntry entry) {
             return entry == null ? null : new LastBatch(entry.epoch(), entry.lastOffset());
         }
     }

@@ -13,7 +13,7 @@ import java.util.Queue;
  *
  * <p>The agent limits each of Kafka's snapshots to a <i>capacity</i>: a number of entries, beside
  * those with an open transaction. A snapshot gets the newest entries, and leaves the older ones
- * out. {@link Selection} makes that choice. This class predicts the <i>boundary</i>: the newest
+ * out. {@code Selection} makes that choice. This class predicts the <i>boundary</i>: the newest
  * entry that is left out. It does so cheaply, without decoding most entries. If it errs, it reports
  * the lost entries as too recent.
  *

@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  * @param packed the paths of the packed files
  * @param unknownSnapshots the paths of the snapshots whose names this Kafka would not give them
  */
-record Listing(
+public record Listing(
         Path directory,
         NavigableSet<Long> segments,
         NavigableSet<Long> snapshots,
@@ -86,11 +86,11 @@ record Listing(
     }
 
     /** Returns a snapshot's path. Kafka writes its offset in the digits of the JVM's locale. */
-    static Path snapshot(Path directory, long offset) {
+    public static Path snapshot(Path directory, long offset) {
         return directory.resolve(String.format(Locale.getDefault(Locale.Category.FORMAT), "%020d.snapshot", offset));
     }
 
-    static Path packed(Path directory, long offset) {
+    public static Path packed(Path directory, long offset) {
         return directory.resolve(String.format(Locale.ROOT, "%020d.tollgate", offset));
     }
 

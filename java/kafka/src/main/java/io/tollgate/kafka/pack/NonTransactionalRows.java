@@ -12,14 +12,14 @@ import static io.tollgate.kafka.pack.PackedEntry.NONE;
  *     padding
  * @param count the number of rows
  */
-record NonTransactionalRows(long[] words, int count) {
-    static final int WORDS = 6;
+public record NonTransactionalRows(long[] words, int count) {
+    public static final int WORDS = 6;
 
     /**
      * Returns the rows in these words, or null if an entry may be transactional or the producer IDs
      * do not ascend.
      */
-    static NonTransactionalRows of(long[] words, int count) {
+    public static NonTransactionalRows of(long[] words, int count) {
         for (int at = 0; at < count * WORDS; at += WORDS) {
             boolean hasBatch = (short) words[at + 1] >= 0;
             int coordinatorEpoch = (int) (words[at + 4] >>> 16);

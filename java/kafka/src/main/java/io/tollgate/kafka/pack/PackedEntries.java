@@ -162,7 +162,7 @@ public final class PackedEntries {
      * Returns a list that also has the entries of these blocks, like {@link #with}. Blocks are
      * appended without being decoded, as long as each has only IDs above all earlier ones.
      */
-    PackedEntries withBlocks(List<Block> added) {
+    public PackedEntries withBlocks(List<Block> added) {
         PagesBuilder result = new PagesBuilder();
         pages.forEach(result::add);
         Block last = blockOf(Long.MAX_VALUE);

@@ -25,14 +25,14 @@ public record PackedEntry(
     public static final int TIME = 3;
     public static final int FIELDS = 4;
 
-    static final Comparator<PackedEntry> BY_ID = (one, other) -> Long.compare(one.producerId, other.producerId);
+    public static final Comparator<PackedEntry> BY_ID = (one, other) -> Long.compare(one.producerId, other.producerId);
 
     /**
-     * Returns a tombstone: a dummy entry which says, in one of the agent's files ({@link
+     * Returns a tombstone: a dummy entry which says, in one of the agent's files ({@code
      * PackedFile}), that this producer has no entry. It has no batch and the timestamp 0, so Kafka
      * would treat it as expired.
      */
-    static PackedEntry tombstone(long producerId) {
+    public static PackedEntry tombstone(long producerId) {
         return new PackedEntry(producerId, (short) 0, NONE, 0, NONE, new long[0]);
     }
 
@@ -44,7 +44,7 @@ public record PackedEntry(
      * Whether this entry's last record lies before {@code endOffset}, so that a snapshot at that
      * offset could contain the entry. False for a tombstone.
      */
-    boolean existedAt(long endOffset) {
+    public boolean existedAt(long endOffset) {
         return !isTombstone() && lastOffset() < endOffset;
     }
 
@@ -64,7 +64,7 @@ public record PackedEntry(
      * Returns a field of the last batch, such as {@link #LAST_OFFSET}, or {@code withoutBatch} if
      * the entry has no batch.
      */
-    long ofLastBatch(int field, long withoutBatch) {
+    public long ofLastBatch(int field, long withoutBatch) {
         return batches.length == 0 ? withoutBatch : batches[batches.length - FIELDS + field];
     }
 
@@ -104,7 +104,7 @@ public record PackedEntry(
      * Whether this entry may be packed. An entry with an open transaction may not, so that
      * DescribeProducers and each of Kafka's snapshots always include it.
      */
-    boolean canBePacked() {
+    public boolean canBePacked() {
         return !hasOpenTransaction();
     }
 
@@ -112,7 +112,7 @@ public record PackedEntry(
      * Returns this entry as Kafka would load it from a snapshot: with only its last batch, which
      * gets the entry's timestamp. Returns the same object if that changes nothing.
      */
-    PackedEntry asInSnapshot() {
+    public PackedEntry asInSnapshot() {
         if (batches.length == 0 || batches.length == FIELDS && batches[TIME] == lastTimeMs) {
             return this;
         }

@@ -42,10 +42,10 @@ import java.util.zip.CRC32C;
  * @param bodyBytes the size of the blocks in bytes, including their lengths
  * @param checksum the CRC-32C of the blocks. In version 1 it covers the header, too
  */
-record PackedFile(
+public record PackedFile(
         Path path, int version, FileId id, FileId base, long entries, long oldestMs, long bodyBytes, int checksum) {
     static final int VERSION = 2;
-    static final int HEADER_BYTES = 62;
+    public static final int HEADER_BYTES = 62;
 
     /** The first four bytes of each packed file: "TGPK" in ASCII. */
     private static final int MAGIC = 0x5447_504b;
@@ -59,7 +59,7 @@ record PackedFile(
      * @throws DamagedException if the file has no valid header
      * @throws TooNewException if a later release has written the file
      */
-    static PackedFile open(Path path) throws IOException {
+    public static PackedFile open(Path path) throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             long size = file.size();
             if (size < HEADER_BYTES_1 + Integer.BYTES) {
@@ -106,7 +106,7 @@ record PackedFile(
     }
 
     /** Returns the bytes of this header, in the current version. */
-    ByteBuffer header() {
+    public ByteBuffer header() {
         FileId baseId = isFull() ? NO_BASE : base;
         ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES).putInt(MAGIC).putShort((short) VERSION);
         header.putLong(id.offset()).putInt(id.number());
@@ -121,17 +121,17 @@ record PackedFile(
         return (int) checksum.getValue();
     }
 
-    boolean isFull() {
+    public boolean isFull() {
         return base == null;
     }
 
     /** Whether the file's blocks are sorted by producer ID. Version 1 does not promise that. */
-    boolean isSorted() {
+    public boolean isSorted() {
         return version > 1;
     }
 
     /** Returns the position of the first block in the file, in bytes. */
-    long bodyAt() {
+    public long bodyAt() {
         return version == 1 ? HEADER_BYTES_1 : HEADER_BYTES;
     }
 
@@ -140,7 +140,7 @@ record PackedFile(
      *
      * @throws DamagedException if the checksums differ
      */
-    void check() throws IOException {
+    public void check() throws IOException {
         try (FileChannel file = FileChannel.open(path)) {
             if (checksum != FileParts.checksum(file, version == 1 ? 0 : bodyAt(), bodyAt() + bodyBytes)) {
                 throw new DamagedException("its checksum is wrong");
@@ -149,7 +149,7 @@ record PackedFile(
     }
 
     /** Returns this header with another path, for a file that is renamed. */
-    PackedFile at(Path other) {
+    public PackedFile at(Path other) {
         return new PackedFile(other, version, id, base, entries, oldestMs, bodyBytes, checksum);
     }
 }

@@ -15,7 +15,7 @@ import java.util.List;
  * batch, as if Kafka had loaded it from a snapshot. The methods may throw a {@link
  * DamagedException}.
  */
-final class PackedFileReader implements Closeable {
+public final class PackedFileReader implements Closeable {
     private final DataInputStream in;
     private long bytesLeft;
     /** The bytes of the next block, read ahead but not decoded. Null at the end of the file. */
@@ -24,7 +24,7 @@ final class PackedFileReader implements Closeable {
     private List<PackedEntry> entries = List.of();
     private int nextEntry;
 
-    PackedFileReader(PackedFile file) throws IOException {
+    public PackedFileReader(PackedFile file) throws IOException {
         FileChannel channel = FileChannel.open(file.path());
         in = new DataInputStream(new BufferedInputStream(Channels.newInputStream(channel), FileParts.BUFFER_BYTES));
         bytesLeft = file.bodyBytes();
@@ -52,13 +52,13 @@ final class PackedFileReader implements Closeable {
     }
 
     /** Returns the next block and moves past it, or returns null at the end of the file. */
-    Block takeBlock() throws IOException {
+    public Block takeBlock() throws IOException {
         byte[] bytes = takeBytes();
         return bytes == null ? null : Block.load(bytes);
     }
 
     /** Like {@link #takeBlock}, but returns the block's bytes as they are in the file. */
-    byte[] takeBytes() throws IOException {
+    public byte[] takeBytes() throws IOException {
         byte[] bytes = nextBlock;
         readAhead();
         return bytes;

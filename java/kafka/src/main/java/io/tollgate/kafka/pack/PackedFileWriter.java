@@ -20,7 +20,7 @@ import java.util.zip.CheckedOutputStream;
  * compressed group of producer entries. The caller adds entries and blocks in ascending order of
  * producer IDs, and then calls {@link #finish}.
  */
-final class PackedFileWriter implements Closeable {
+public final class PackedFileWriter implements Closeable {
     private final Path path;
     private final FileChannel file;
     private final CRC32C checksum = new CRC32C();
@@ -34,7 +34,7 @@ final class PackedFileWriter implements Closeable {
     private long oldestMs = Long.MAX_VALUE;
 
     /** Creates the file, which must not exist yet. */
-    PackedFileWriter(Path path) throws IOException {
+    public PackedFileWriter(Path path) throws IOException {
         this.path = path;
         file = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)
                 .position(PackedFile.HEADER_BYTES);
@@ -53,7 +53,7 @@ final class PackedFileWriter implements Closeable {
      * Returns the size in bytes that a file would have with the entries that {@code body} writes.
      * It writes nothing to the disk.
      */
-    static long bytesOf(Rewrite.Body body) throws IOException {
+    public static long bytesOf(Rewrite.Body body) throws IOException {
         PackedFileWriter counter = new PackedFileWriter();
         body.writeTo(counter);
         counter.closeBlock();
@@ -61,7 +61,7 @@ final class PackedFileWriter implements Closeable {
     }
 
     /** Passes each further block to the listener, once it is written. */
-    void onBlock(Consumer<Block> listener) {
+    public void onBlock(Consumer<Block> listener) {
         onBlock = listener;
     }
 
@@ -94,7 +94,7 @@ final class PackedFileWriter implements Closeable {
     }
 
     /** Writes the remaining entries, but no header. */
-    void flush() throws IOException {
+    public void flush() throws IOException {
         closeBlock();
         out.flush();
     }
@@ -105,7 +105,7 @@ final class PackedFileWriter implements Closeable {
      * @param base a newer file, if this file has only what differs from that one; otherwise null
      * @param sync whether to force the file to the disk
      */
-    PackedFile finish(FileId id, FileId base, boolean sync) throws IOException {
+    public PackedFile finish(FileId id, FileId base, boolean sync) throws IOException {
         flush();
         PackedFile written = new PackedFile(
                 path, PackedFile.VERSION, id, base, entries, oldestMs, bodyBytes, (int) checksum.getValue());

@@ -18,12 +18,12 @@ import java.util.function.Predicate;
  *
  * <p>Each call of a {@link Body} reads its files once, in the order of the producer IDs.
  */
-final class Rewrite {
+public final class Rewrite {
     /**
      * The content of a rewritten file, as a function that adds its entries to a writer. Each call
      * must write the same entries, because a first call only measures the file's size.
      */
-    interface Body {
+    public interface Body {
         void writeTo(PackedFileWriter out) throws IOException;
     }
 
@@ -44,7 +44,7 @@ final class Rewrite {
      * differ from those of {@code base}. It also has a tombstone for each transactional entry of
      * {@code base} that a load would otherwise wrongly add to the older snapshot.
      */
-    static Body delta(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
+    public static Body delta(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
         long offset = file.id().offset();
         return merge(file, base, (own, ofBase) -> {
             if (own != null && own.equals(ofBase)) {
@@ -62,7 +62,7 @@ final class Rewrite {
      * Returns the content of the delta file {@code file} merged with its {@code base}. The result
      * replaces {@code file}, and no longer needs {@code base}.
      */
-    static Body withBase(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
+    public static Body withBase(PackedFile file, PackedFile base, Predicate<PackedEntry> isLive) {
         long offset = file.id().offset();
         return out -> merge(file, base, out, false, (own, ofBase) -> {
             PackedEntry entry = own != null ? own : ofBase;
@@ -72,7 +72,7 @@ final class Rewrite {
     }
 
     /** Returns the content of a full file without the entries that are no longer live. */
-    static Body trimmed(PackedFile file, Predicate<PackedEntry> isLive) {
+    public static Body trimmed(PackedFile file, Predicate<PackedEntry> isLive) {
         return out -> {
             try (PackedFileReader in = new PackedFileReader(file)) {
                 for (PackedEntry entry = in.peek(); entry != null; entry = in.peek()) {

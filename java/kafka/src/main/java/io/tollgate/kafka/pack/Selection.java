@@ -141,7 +141,7 @@ public final class Selection {
         return ofTransactional.length - transactionalLeft;
     }
 
-    List<PackedEntry> chosen() {
+    public List<PackedEntry> chosen() {
         return chosen;
     }
 

@@ -12,14 +12,14 @@ import java.util.PriorityQueue;
  * Chunk} of each source at a time, and copies a block without decoding it if no other source has an
  * ID within its range.
  */
-final class SortedMerge {
+public final class SortedMerge {
     /** The number of entries below which a block is decoded, so that it can join its neighbours. */
     private static final int MIN_ENTRIES = BlockFormat.MAX_ENTRIES / 4;
 
     private SortedMerge() {}
 
     /** Merges sorted sources, of which no two have a live entry with the same producer ID. */
-    static void write(List<List<Chunk>> sources, PackedFileWriter out) throws IOException {
+    public static void write(List<List<Chunk>> sources, PackedFileWriter out) throws IOException {
         PriorityQueue<Cursor> waiting = new PriorityQueue<>(Comparator.comparingLong(cursor -> cursor.id));
         for (List<Chunk> source : sources) {
             Cursor cursor = new Cursor(source);

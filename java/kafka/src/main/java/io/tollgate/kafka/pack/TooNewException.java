@@ -6,7 +6,7 @@ import java.io.IOException;
  * Thrown for a {@link PackedFile} that a later release has written in a newer format version. Such
  * a file is not damaged.
  */
-final class TooNewException extends IOException {
+public final class TooNewException extends IOException {
     private static final long serialVersionUID = 1L;
 
     TooNewException(int version, int newestKnown) {

@@ -23,9 +23,6 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /** Gives the tests of other packages the package-private parts of a {@link HeapBudget}. */
 public record BudgetProbe(HeapBudget budget) {
-    public static final long CALM_TICK_MS = Tick.CALM_MS;
-    public static final long BUSY_TICK_MS = Tick.BUSY_MS;
-
     public Usage usage() {
         return budget.heap.usage();
     }

@@ -24,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.function.Executable;
@@ -61,22 +60,6 @@ public final class HeapRaces {
     /** These entries exceed the unpacked limit, so the fetcher packs and then moves. */
     private static void fetch(TinyBroker broker, FakeLog log) {
         LongStream.range(NEW, NEW + 4).forEach(id -> broker.write(log, id, HOUR));
-    }
-
-    /** Two clients each ask for a list that takes the whole allowance, and do not read it. */
-    public static void responses() {
-        long maxBytes = 2 * ResponseAllowance.SMALL_BYTES;
-        ResponseAllowance allowance = new ResponseAllowance(() -> maxBytes, () -> {});
-        List<Object> unsent = new CopyOnWriteArrayList<>();
-        Executable client = () -> {
-            if (allowance.take(maxBytes)) {
-                Object request = new Object();
-                unsent.add(request);
-                allowance.built(request, maxBytes);
-            }
-        };
-        race(client, client);
-        assertEquals(1, unsent.size());
     }
 
     /** A producer comes back while its entry moves. The guard's lookup takes no log's lock. */

@@ -32,7 +32,7 @@ class ReplicaCountTest extends Simulation {
         assertTrue(machine.replicaLookups <= 60, machine.replicaLookups + " lookups");
 
         log.replicas = 3;
-        idle(MINUTE + BudgetProbe.CALM_TICK_MS);
+        idle(MINUTE + TickPauses.CALM_MS);
         assertEquals(3, replicasInPlan());
     }
 

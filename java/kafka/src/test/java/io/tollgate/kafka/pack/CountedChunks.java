@@ -18,18 +18,18 @@ final class CountedChunks {
             }
 
             @Override
-            PackedEntry entryOf(long producerId) {
+            public PackedEntry entryOf(long producerId) {
                 singleLookups++;
                 return block.entryOf(producerId);
             }
 
             @Override
-            List<Block> blocks() {
+            public List<Block> blocks() {
                 return block.blocks();
             }
 
             @Override
-            long fileBytes() {
+            public long fileBytes() {
                 return block.fileBytes();
             }
         };

@@ -9,17 +9,17 @@ import java.util.Arrays;
 import java.util.Random;
 
 /** Damages bytes, and watches a reader on them. */
-final class Damage {
+public final class Damage {
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-    interface Reader {
+    public interface Reader {
         void read() throws IOException;
     }
 
     private Damage() {}
 
     /** Returns a damaged copy of the bytes. The bytes before the given position are unchanged. */
-    static byte[] to(byte[] bytes, int from, Random random) {
+    public static byte[] to(byte[] bytes, int from, Random random) {
         byte[] damaged = bytes.clone();
         while (Arrays.equals(bytes, damaged)) {
             // Counts and lengths come early.
@@ -40,7 +40,7 @@ final class Damage {
      * Runs the reader, and returns whether it has detected damage. Fails if the reader allocates
      * more than {@code maxBytes}, or throws anything but a DamagedException.
      */
-    static boolean isFound(long maxBytes, Reader reader) throws IOException {
+    public static boolean isFound(long maxBytes, Reader reader) throws IOException {
         long before = THREADS.getCurrentThreadAllocatedBytes();
         boolean isFound = false;
         try {

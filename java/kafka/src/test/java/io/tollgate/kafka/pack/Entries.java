@@ -37,7 +37,7 @@ public final class Entries {
     }
 
     /** Returns a random entry that can be packed. Each field may have any value of its type. */
-    static PackedEntry extreme(long producerId, Random random) {
+    public static PackedEntry extreme(long producerId, Random random) {
         long[] batches = new long[random.nextInt(6) * PackedEntry.FIELDS];
         for (int at = 0; at < batches.length; at += PackedEntry.FIELDS) {
             batches[at + PackedEntry.LAST_SEQUENCE] = anyInt(random);
@@ -59,7 +59,7 @@ public final class Entries {
         return new ArrayList<>(entries.values());
     }
 
-    static long anyLong(Random random) {
+    public static long anyLong(Random random) {
         return random.nextBoolean() ? LONGS[random.nextInt(LONGS.length)] : random.nextLong() >> random.nextInt(64);
     }
 
@@ -80,7 +80,7 @@ public final class Entries {
         return entries;
     }
 
-    static ImmutableEntries inHeap(List<PackedEntry> unpacked, PackedEntries packed) {
+    public static ImmutableEntries inHeap(List<PackedEntry> unpacked, PackedEntries packed) {
         return new ImmutableEntries(unpacked, packed, List.of(), 0);
     }
 

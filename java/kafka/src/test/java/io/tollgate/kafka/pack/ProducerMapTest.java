@@ -20,8 +20,8 @@ import java.util.TreeMap;
 import java.util.function.IntSupplier;
 import org.junit.jupiter.api.Test;
 
-class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owner {
-    final ProducerMap<PackedEntry> map = new ProducerMap<>(this, this);
+public final class ProducerMapTest implements ProducerMap.Codec<PackedEntry>, ProducerMap.Owner {
+    public final ProducerMap<PackedEntry> map = new ProducerMap<>(this, this);
 
     private final RunPool pool = new RunPool();
     private long copiesUntilFault = Long.MAX_VALUE;

@@ -24,7 +24,7 @@ public final class Stored implements Chains.Sink {
         return load(file, file.getParent());
     }
 
-    static List<PackedEntry> load(Path file, Path disk) throws IOException, UnusableFileException {
+    public static List<PackedEntry> load(Path file, Path disk) throws IOException, UnusableFileException {
         SplitSnapshot snapshot = SplitSnapshot.open(file);
         Stored stored = new Stored();
         stored.disk = disk;

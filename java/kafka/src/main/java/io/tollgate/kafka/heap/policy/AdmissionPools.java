@@ -29,7 +29,7 @@ public record AdmissionPools(Policy policy, long poolBytes) {
      * cannot refuse it. So a broker's own clients get the headroom divided by the largest
      * replication factor of the partitions that it leads.
      */
-    static AdmissionPools of(Plan plan) {
+    public static AdmissionPools of(Plan plan) {
         return new AdmissionPools(
                 plan.policy(),
                 (long) (POOL_RATIO * plan.headroom()) / plan.usage().maxReplicas());

@@ -10,7 +10,7 @@ package io.tollgate.kafka.heap.policy;
  */
 public record DiskUse(String directory, long usedBytes, long reserveBytes, long freeBytes) {
     /** Returns the bytes by which producer state can grow before the disk takes no more entries. */
-    long roomBytes() {
+    public long roomBytes() {
         return Math.max(0, freeBytes - reserveBytes);
     }
 

@@ -104,26 +104,26 @@ public final class Tuning {
      * pools take 80 %. The rest is for in-flight requests, and for {@link
      * #NEW_ADDRESS_POOL_FACTOR}.
      */
-    static final double POOL_RATIO = 1.0 / 5;
+    public static final double POOL_RATIO = 1.0 / 5;
 
     /**
      * The maximum that a light client may have added recently, as a fraction of its pool's free
      * bytes. The fuller the pool, the fewer clients count as light, so the pool never runs empty.
      */
-    static final double LIGHT_CLIENT_RATIO = 1.0 / 6;
+    public static final double LIGHT_CLIENT_RATIO = 1.0 / 6;
 
     /**
      * The bytes that an IP address can add even when the pool of addresses is drained. That is
      * enough for an application to start: about 18 transactional IDs, or 500 packed entries.
      */
-    static final long NEW_ADDRESS_BYTES = 8_000;
+    public static final long NEW_ADDRESS_BYTES = 8_000;
 
     /**
      * The factor by which new IP addresses may overdraw the pool of addresses. A leaking job
      * changes its addresses with each deployment, and so drains that pool. With the overdraft,
      * thousands of other applications can still start.
      */
-    static final double NEW_ADDRESS_POOL_FACTOR = 1.5;
+    public static final double NEW_ADDRESS_POOL_FACTOR = 1.5;
 
     private Tuning() {}
 }

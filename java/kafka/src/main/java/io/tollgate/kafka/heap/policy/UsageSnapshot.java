@@ -45,7 +45,7 @@ public record UsageSnapshot(
         return with(current.plus(Kind.TRANSACTIONS, change), afterFailover.plus(Kind.TRANSACTIONS, change), indexBytes);
     }
 
-    UsageSnapshot with(Amounts otherCurrent, Amounts otherAfterFailover, long otherIndexBytes) {
+    public UsageSnapshot with(Amounts otherCurrent, Amounts otherAfterFailover, long otherIndexBytes) {
         return new UsageSnapshot(
                 otherCurrent, otherAfterFailover, otherIndexBytes, store, recentUnpacks, maxReplicas, isHeapNearlyFull);
     }

@@ -70,7 +70,7 @@ public final class Disks {
     }
 
     /** Whether this Kafka version supports packing, and so has snapshots of the known layout. */
-    boolean canPack() {
+    public boolean canPack() {
         return canPack.getAsBoolean();
     }
 

@@ -24,7 +24,7 @@ import java.util.List;
 
 /**
  * Writes the producer snapshots of logs that have packed entries, or more entries than a broker
- * without the agent could load. {@link SnapshotLoads} reads them again.
+ * without the agent could load. {@code SnapshotLoads} reads them again.
  *
  * <p>Within the {@link StockLimit}, a snapshot is <i>whole</i>: it is the file that Kafka would
  * write. Beyond that limit it may be <i>split</i>: Kafka's file gets as many entries as {@link

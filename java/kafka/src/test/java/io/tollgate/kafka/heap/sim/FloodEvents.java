@@ -2,7 +2,7 @@ package io.tollgate.kafka.heap.sim;
 
 import static io.tollgate.kafka.heap.sim.FloodedBroker.STEPS_IN_WINDOW;
 
-import io.tollgate.kafka.heap.BudgetProbe;
+import io.tollgate.kafka.heap.TickPauses;
 import io.tollgate.kafka.heap.sim.Scenario.Event;
 import io.tollgate.kafka.pack.PackedEntry;
 import java.util.HashMap;
@@ -76,7 +76,7 @@ final class FloodEvents {
                 broker.failOver();
                 checks.noteCauseOfRefusals();
                 excuses.noteFailover();
-                broker.advance(BudgetProbe.BUSY_TICK_MS);
+                broker.advance(TickPauses.BUSY_MS);
             }
             case RESTART -> {
                 if (random.nextBoolean()) {

@@ -2,7 +2,7 @@ package io.tollgate.kafka.heap.sim;
 
 import io.tollgate.kafka.broker.Coordinator;
 import io.tollgate.kafka.broker.ObjectSizes;
-import io.tollgate.kafka.heap.BudgetProbe;
+import io.tollgate.kafka.heap.TickPauses;
 import io.tollgate.kafka.heap.state.Size;
 import io.tollgate.kafka.log.Lines;
 import java.util.HashMap;
@@ -70,7 +70,7 @@ final class FloodedBroker implements AutoCloseable {
     }
 
     long stepsInTick() {
-        return 1 + BudgetProbe.CALM_TICK_MS * STEPS_IN_WINDOW / scenario.windowMs();
+        return 1 + TickPauses.CALM_MS * STEPS_IN_WINDOW / scenario.windowMs();
     }
 
     boolean isHeapFull() {
@@ -117,7 +117,7 @@ final class FloodedBroker implements AutoCloseable {
     }
 
     boolean mayBeBlocked() {
-        return nowMs() - BLOCKED_MS - BudgetProbe.CALM_TICK_MS < diskWorksSinceMs;
+        return nowMs() - BLOCKED_MS - TickPauses.CALM_MS < diskWorksSinceMs;
     }
 
     /** Whether the agent has failed the log directory, also in a load. */
