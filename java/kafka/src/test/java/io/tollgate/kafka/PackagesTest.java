@@ -2,6 +2,7 @@ package io.tollgate.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,22 +16,36 @@ import org.junit.jupiter.api.Test;
 /** Reads the sources, because class files do not show each use of a constant. */
 class PackagesTest {
     private static final Path SOURCES = Path.of("src/main/java/io/tollgate/kafka");
+    private static final String ROOT = "io.tollgate.kafka";
+
+    /** Each package may use only later ones. The first is {@link #ROOT} itself. */
     private static final List<String> ORDER = List.of(
-            "kafka",
+            "",
             "status",
             "hooks",
-            "guard",
-            "heap",
-            "seen",
-            "removal",
-            "snapshot",
-            "steps",
-            "state",
-            "policy",
+            "wiring",
+            "explain",
+            "explain.removal",
+            "explain.pressure",
+            "admit",
+            "admit.heap",
+            "admit.seen",
+            "keep",
+            "keep.list",
+            "keep.load",
+            "keep.pack",
+            "keep.disk",
+            "keep.state",
+            "keep.plan",
+            "keep.snapshot",
             "report",
             "broker",
-            "ids",
-            "pack",
+            "store",
+            "store.ids",
+            "store.map",
+            "store.run",
+            "store.file",
+            "store.block",
             "jvm",
             "config",
             "log");
@@ -43,7 +58,8 @@ class PackagesTest {
     @Test
     void a_package_is_used_only_by_those_before_it() throws IOException {
         for (String used : ORDER) {
-            Set<String> users = packagesWith("io.tollgate.(kafka.)?(heap.)?" + used + "\\.[A-Z*]");
+            String name = used.isEmpty() ? ROOT : ROOT + "." + used;
+            Set<String> users = packagesWith(Pattern.quote(name) + "\\.[A-Z*]");
             users.removeAll(ORDER.subList(0, ORDER.indexOf(used) + 1));
             assertEquals(Set.of(), users, "must not use " + used);
         }
@@ -73,7 +89,7 @@ class PackagesTest {
             for (Path file :
                     files.filter(one -> one.toString().endsWith(".java")).toList()) {
                 if (pattern.matcher(Files.readString(file)).find()) {
-                    packages.add(file.getParent().getFileName().toString());
+                    packages.add(SOURCES.relativize(file.getParent()).toString().replace(File.separatorChar, '.'));
                 }
             }
         }

@@ -23,7 +23,7 @@ public final class ProbeAgent {
                 .type(named("kafka.server.BrokerServer"))
                 .transform((broker, type, loader, module, domain) ->
                         broker.visit(Advice.to(Starting.class).on(named("startup"))))
-                .type(named("io.tollgate.kafka.heap.snapshot.StoreFiles"))
+                .type(named("io.tollgate.kafka.keep.disk.StoreFiles"))
                 .transform((files, type, loader, module, domain) ->
                         files.visit(Advice.to(Tidying.class).on(named("tidy"))))
                 .installOn(instrumentation);

@@ -246,7 +246,7 @@ class RealSizesIT {
         assertEquals(0, client.flood(FLOODED, WIDE, 300_000, 600));
         counted();
         Histogram grown = Histogram.of(heap.broker()).since(empty);
-        long ofBlocks = grown.of("[B") + grown.of("io.tollgate.kafka.pack.Block");
+        long ofBlocks = grown.of("[B") + grown.of("io.tollgate.kafka.store.block.Block");
         check("packed entries", heap.get("PackedBytes") - before, ofBlocks, grown);
         heap.set(Heap.SHARE, null);
     }

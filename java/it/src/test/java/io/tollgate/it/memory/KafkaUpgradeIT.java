@@ -186,7 +186,7 @@ class KafkaUpgradeIT {
     /** Returns a copy of the agent's jar in which one byte of a class has changed. */
     private Path damagedAgent() throws IOException {
         byte[] jar = Files.readAllBytes(BuildTree.agentJar());
-        jar[new String(jar, StandardCharsets.ISO_8859_1).indexOf("guard/Guard.class") + 300] ^= 1;
+        jar[new String(jar, StandardCharsets.ISO_8859_1).indexOf("admit/Guard.class") + 300] ^= 1;
         return Files.write(temp.resolve("damaged.jar"), jar);
     }
 

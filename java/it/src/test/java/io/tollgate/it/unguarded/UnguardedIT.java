@@ -399,7 +399,7 @@ class UnguardedIT {
 
     @Test
     void with_a_damaged_jar_the_broker_serves_and_one_line_says_so() throws Exception {
-        Path jar = damaged("io/tollgate/kafka/guard/Guard.class");
+        Path jar = damaged("io/tollgate/kafka/admit/Guard.class");
         try (BrokerProcess broker =
                 Guarded.broker("damaged").agent(jar).property(Guarded.RATE, "1").start()) {
             assertServesUnguarded(broker);

@@ -1,7 +1,7 @@
 package io.tollgate.kafka.broker;
 
 import io.tollgate.kafka.broker.KafkaIdForm.Value;
-import io.tollgate.kafka.ids.IdForm;
+import io.tollgate.kafka.store.ids.IdForm;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Arrays;
 import java.util.concurrent.Callable;

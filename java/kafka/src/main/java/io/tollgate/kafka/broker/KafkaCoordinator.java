@@ -1,6 +1,6 @@
 package io.tollgate.kafka.broker;
 
-import io.tollgate.kafka.ids.IdMap;
+import io.tollgate.kafka.store.ids.IdMap;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.IdentityHashMap;

@@ -1,14 +1,14 @@
 package io.tollgate.kafka.broker;
 
-import static io.tollgate.kafka.pack.PackedEntry.FIELDS;
-import static io.tollgate.kafka.pack.PackedEntry.LAST_OFFSET;
-import static io.tollgate.kafka.pack.PackedEntry.LAST_SEQUENCE;
-import static io.tollgate.kafka.pack.PackedEntry.NONE;
-import static io.tollgate.kafka.pack.PackedEntry.OFFSET_DELTA;
-import static io.tollgate.kafka.pack.PackedEntry.TIME;
+import static io.tollgate.kafka.store.block.PackedEntry.FIELDS;
+import static io.tollgate.kafka.store.block.PackedEntry.LAST_OFFSET;
+import static io.tollgate.kafka.store.block.PackedEntry.LAST_SEQUENCE;
+import static io.tollgate.kafka.store.block.PackedEntry.NONE;
+import static io.tollgate.kafka.store.block.PackedEntry.OFFSET_DELTA;
+import static io.tollgate.kafka.store.block.PackedEntry.TIME;
 
-import io.tollgate.kafka.pack.PackedEntry;
-import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.store.block.PackedEntry;
+import io.tollgate.kafka.store.map.ProducerMap;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodHandles.Lookup;

@@ -1,11 +1,11 @@
 package io.tollgate.kafka.broker;
 
-import static io.tollgate.kafka.pack.PackedEntry.FIELDS;
-import static io.tollgate.kafka.pack.PackedEntry.NONE;
+import static io.tollgate.kafka.store.block.PackedEntry.FIELDS;
+import static io.tollgate.kafka.store.block.PackedEntry.NONE;
 
-import io.tollgate.kafka.pack.PackedEntry;
-import io.tollgate.kafka.pack.PackingSelfTest;
-import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.store.block.PackedEntry;
+import io.tollgate.kafka.store.map.PackingSelfTest;
+import io.tollgate.kafka.store.map.ProducerMap;
 import java.io.File;
 import java.io.IOException;
 import java.lang.reflect.Array;

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.broker;
 
-import io.tollgate.kafka.ids.IdForm;
+import io.tollgate.kafka.store.ids.IdForm;
 import java.lang.reflect.Array;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;

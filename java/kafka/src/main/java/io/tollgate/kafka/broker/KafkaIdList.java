@@ -1,6 +1,6 @@
 package io.tollgate.kafka.broker;
 
-import io.tollgate.kafka.ids.IdListing;
+import io.tollgate.kafka.store.ids.IdListing;
 import java.lang.reflect.InvocationTargetException;
 import java.util.List;
 import java.util.function.LongPredicate;

@@ -1,7 +1,7 @@
 package io.tollgate.kafka.broker;
 
-import io.tollgate.kafka.pack.LastBatches;
-import io.tollgate.kafka.pack.LastBatches.LastBatch;
+import io.tollgate.kafka.store.map.LastBatches;
+import io.tollgate.kafka.store.map.LastBatches.LastBatch;
 import java.util.AbstractMap;
 import java.util.Map;
 import java.util.OptionalLong;

@@ -1,6 +1,6 @@
 package io.tollgate.kafka.broker;
 
-import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.store.map.ProducerMap;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.LongPredicate;

@@ -1,9 +1,9 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
+import io.tollgate.kafka.admit.seen.OldProducers;
 import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.seen.OldProducers;
+import io.tollgate.kafka.keep.load.SnapshotLoads;
+import io.tollgate.kafka.wiring.HeapBudget;
 import java.util.Map;
 
 /**

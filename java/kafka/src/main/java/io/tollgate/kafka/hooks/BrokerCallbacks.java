@@ -1,6 +1,6 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.guard.Guard;
+import io.tollgate.kafka.admit.Guard;
 import io.tollgate.kafka.log.AgentLog;
 
 /**

@@ -1,5 +1,6 @@
 package io.tollgate.kafka.hooks;
 
+import io.tollgate.kafka.admit.seen.OldProducers;
 import io.tollgate.kafka.broker.HighWatermarks;
 import io.tollgate.kafka.broker.KafkaEntries;
 import io.tollgate.kafka.broker.KafkaProducerState;
@@ -8,10 +9,9 @@ import io.tollgate.kafka.broker.KafkaTopics;
 import io.tollgate.kafka.broker.LastRecords;
 import io.tollgate.kafka.broker.LogDirectories;
 import io.tollgate.kafka.broker.SlicedRecords;
-import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.state.TrackedLog;
-import io.tollgate.kafka.pack.LastBatches;
-import io.tollgate.kafka.seen.OldProducers;
+import io.tollgate.kafka.keep.state.TrackedLog;
+import io.tollgate.kafka.store.map.LastBatches;
+import io.tollgate.kafka.wiring.HeapBudget;
 import java.io.File;
 import java.nio.ByteBuffer;
 import java.util.HashMap;

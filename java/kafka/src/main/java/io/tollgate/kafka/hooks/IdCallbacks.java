@@ -2,7 +2,7 @@ package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.IdSelfTest;
 import io.tollgate.kafka.broker.KafkaStateManager;
-import io.tollgate.kafka.ids.IdForm;
+import io.tollgate.kafka.store.ids.IdForm;
 
 /**
  * The methods that {@link CoordinatorHook} calls from Kafka's {@code TransactionStateManager}. The

@@ -1,7 +1,7 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.heap.state.TrackedLog;
-import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.keep.state.TrackedLog;
+import io.tollgate.kafka.store.map.ProducerMap;
 import java.lang.reflect.Field;
 import java.util.Optional;
 

@@ -6,7 +6,7 @@ import io.tollgate.kafka.broker.IdSelfTest;
 import io.tollgate.kafka.broker.KafkaProducerList;
 import io.tollgate.kafka.broker.KafkaSends;
 import io.tollgate.kafka.broker.KafkaStateManager;
-import io.tollgate.kafka.ids.IdListing;
+import io.tollgate.kafka.store.ids.IdListing;
 
 /**
  * The methods that the hooks call while Kafka builds and sends a response. They are public only

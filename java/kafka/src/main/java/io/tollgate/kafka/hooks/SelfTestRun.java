@@ -2,7 +2,7 @@ package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.KafkaForSelfTest;
 import io.tollgate.kafka.log.AgentLog;
-import io.tollgate.kafka.pack.PackingSelfTest;
+import io.tollgate.kafka.store.map.PackingSelfTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

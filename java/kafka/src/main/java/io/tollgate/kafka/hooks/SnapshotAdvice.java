@@ -1,6 +1,6 @@
 package io.tollgate.kafka.hooks;
 
-import io.tollgate.kafka.heap.snapshot.SnapshotLoads;
+import io.tollgate.kafka.keep.load.SnapshotLoads;
 import java.io.File;
 import java.io.IOException;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.heap.snapshot.Needs;
-import io.tollgate.kafka.heap.snapshot.StoredNeeds;
 import io.tollgate.kafka.jvm.VmOptions;
+import io.tollgate.kafka.keep.disk.Needs;
+import io.tollgate.kafka.keep.disk.StoredNeeds;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

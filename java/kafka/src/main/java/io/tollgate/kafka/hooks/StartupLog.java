@@ -6,10 +6,10 @@ import io.tollgate.kafka.config.Phase;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.config.UserRoom;
-import io.tollgate.kafka.heap.HeapBudget;
-import io.tollgate.kafka.heap.steps.StepMessages;
+import io.tollgate.kafka.explain.pressure.StepMessages;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Version;
+import io.tollgate.kafka.wiring.HeapBudget;
 import java.util.Set;
 
 /**

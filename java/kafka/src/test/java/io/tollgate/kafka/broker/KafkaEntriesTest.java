@@ -3,11 +3,11 @@ package io.tollgate.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.tollgate.kafka.pack.Entries;
-import io.tollgate.kafka.pack.LastBatches;
-import io.tollgate.kafka.pack.PackedEntries;
-import io.tollgate.kafka.pack.PackedEntry;
-import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.store.block.Entries;
+import io.tollgate.kafka.store.block.PackedEntry;
+import io.tollgate.kafka.store.map.LastBatches;
+import io.tollgate.kafka.store.map.PackedEntries;
+import io.tollgate.kafka.store.map.ProducerMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;

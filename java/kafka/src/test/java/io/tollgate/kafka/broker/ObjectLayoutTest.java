@@ -1,9 +1,9 @@
 package io.tollgate.kafka.broker;
 
-import static io.tollgate.kafka.pack.PackedEntry.NONE;
+import static io.tollgate.kafka.store.block.PackedEntry.NONE;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.store.block.PackedEntry;
 import java.lang.ref.Reference;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.Lines;
-import io.tollgate.kafka.pack.PackedEntry;
+import io.tollgate.kafka.store.block.PackedEntry;
 import java.io.File;
 import java.lang.management.ManagementFactory;
 import java.lang.ref.Reference;

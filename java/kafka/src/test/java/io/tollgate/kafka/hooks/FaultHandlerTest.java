@@ -4,8 +4,8 @@ import static net.bytebuddy.matcher.ElementMatchers.isConstructor;
 import static net.bytebuddy.matcher.ElementMatchers.named;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tollgate.kafka.heap.BudgetProbe;
 import io.tollgate.kafka.log.Lines;
+import io.tollgate.kafka.wiring.BudgetProbe;
 import java.util.function.LongUnaryOperator;
 import net.bytebuddy.ByteBuddy;
 import net.bytebuddy.asm.Advice;

@@ -1,12 +1,12 @@
 package io.tollgate.kafka.hooks;
 
+import io.tollgate.kafka.admit.Guard;
+import io.tollgate.kafka.admit.Guards;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.Generation;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
-import io.tollgate.kafka.guard.Guard;
-import io.tollgate.kafka.guard.Guards;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
 import java.lang.reflect.Constructor;

@@ -1,8 +1,8 @@
 package io.tollgate.kafka.hooks;
 
 import io.tollgate.kafka.broker.BrokerAdapter;
-import io.tollgate.kafka.heap.HeapBudget;
 import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.wiring.HeapBudget;
 import java.util.Map;
 import java.util.function.Supplier;
 

@@ -6,7 +6,7 @@ import net.bytebuddy.jar.asm.Type;
 
 /** Gives a method of the agent's store a {@link WatchedRunFile} and the {@link StoreSizes}. */
 final class StoreRedirection extends MethodVisitor {
-    private static final String PACK = "io/tollgate/kafka/pack/";
+    private static final String RUNS = "io/tollgate/kafka/store/run/";
     private static final String REAL_FILE = "java/io/RandomAccessFile";
     private static final String WATCHED_FILE = Type.getInternalName(WatchedRunFile.class);
     private static final String SIZES = Type.getInternalName(StoreSizes.class);
@@ -19,7 +19,7 @@ final class StoreRedirection extends MethodVisitor {
     }
 
     static MethodVisitor of(String inClass, MethodVisitor next) {
-        return inClass.startsWith(PACK) ? new StoreRedirection(inClass.substring(PACK.length()), next) : next;
+        return inClass.startsWith(RUNS) ? new StoreRedirection(inClass.substring(RUNS.length()), next) : next;
     }
 
     @Override

@@ -1,15 +1,15 @@
 package io.tollgate.kafka.lives.inside;
 
-import io.tollgate.kafka.heap.BudgetProbe;
-import io.tollgate.kafka.heap.policy.Kind;
 import io.tollgate.kafka.hooks.BrokerCallbacks;
 import io.tollgate.kafka.hooks.Runtimes;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.jvm.Ticker;
+import io.tollgate.kafka.keep.plan.Kind;
 import io.tollgate.kafka.lives.Agent;
 import io.tollgate.kafka.lives.Log;
 import io.tollgate.kafka.lives.RawBatch;
 import io.tollgate.kafka.lives.StoreSizes;
+import io.tollgate.kafka.wiring.BudgetProbe;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.tollgate.kafka.lives.inside;
 import io.tollgate.kafka.lives.Entry;
 import io.tollgate.kafka.lives.Log;
 import io.tollgate.kafka.lives.RawBatch;
-import io.tollgate.kafka.pack.ProducerMap;
+import io.tollgate.kafka.store.map.ProducerMap;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;

@@ -1,0 +1,82 @@
+package io.tollgate.kafka.admit;
+
+import io.tollgate.kafka.broker.Batch;
+import io.tollgate.kafka.broker.BrokerAdapter;
+import io.tollgate.kafka.broker.BrokerAdapter.Presence;
+import io.tollgate.kafka.broker.Client;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * What the guard needs to know of a produce request whose producer is not simply known. It is read
+ * once.
+ *
+ * @param request Kafka's own object
+ * @param version of the request's format
+ * @param writes without those that Kafka will deny, so that they cost and earn nothing
+ */
+record Produce(Object request, String user, Client client, int version, boolean isTransactional, List<Write> writes) {
+    /** A batch with a producer ID, and what its partition knows of that ID. */
+    record Write(Batch batch, String topic, Presence presence) {}
+
+    /** Takes the lock of each log that the request writes to. */
+    static Produce read(BrokerAdapter broker, Object request) {
+        boolean isTransactional = broker.isTransactional(request);
+        boolean isDenied = isTransactional && !broker.mayUseTransactionalId(request);
+        return new Produce(
+                request,
+                broker.user(request),
+                isTransactional ? broker.client(request).asTransactional() : broker.client(request),
+                broker.version(request),
+                isTransactional,
+                isDenied ? List.of() : permittedWrites(broker, request));
+    }
+
+    private static List<Write> permittedWrites(BrokerAdapter broker, Object request) {
+        List<Batch> batches = broker.batches(request);
+        List<Write> writes = new ArrayList<>(batches.size());
+        Map<String, Boolean> permitted = new HashMap<>();
+        for (Batch batch : batches) {
+            String topic = broker.topic(batch);
+            if (topic != null && permitted.computeIfAbsent(topic, name -> broker.mayWrite(request, name))) {
+                writes.add(new Write(batch, topic, broker.presence(batch)));
+            }
+        }
+        return writes;
+    }
+
+    List<Batch> batches() {
+        List<Batch> batches = new ArrayList<>(writes.size());
+        for (Write write : writes) {
+            batches.add(write.batch);
+        }
+        return batches;
+    }
+
+    /** The writes of each producer ID, in the order of the request. */
+    Collection<List<Write>> byProducer() {
+        Map<Long, List<Write>> byId = new LinkedHashMap<>();
+        for (Write write : writes) {
+            byId.computeIfAbsent(write.batch.producerId(), id -> new ArrayList<>())
+                    .add(write);
+        }
+        return byId.values();
+    }
+
+    /**
+     * The batches that come back here after a refusal. One that this broker could not append does
+     * not. With several producer IDs, those that the partition has are perhaps of other clients,
+     * which must not wait for this request. Kafka checks their order.
+     */
+    List<Batch> expectedBack() {
+        boolean isOfOne = byProducer().size() == 1;
+        return writes.stream()
+                .filter(write -> write.presence == Presence.ABSENT || write.presence == Presence.PRESENT && isOfOne)
+                .map(Write::batch)
+                .toList();
+    }
+}
