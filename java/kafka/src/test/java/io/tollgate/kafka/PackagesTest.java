@@ -1,6 +1,7 @@
 package io.tollgate.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.io.File;
 import java.io.IOException;
@@ -63,6 +64,31 @@ class PackagesTest {
             users.removeAll(ORDER.subList(0, ORDER.indexOf(used) + 1));
             assertEquals(Set.of(), users, "must not use " + used);
         }
+    }
+
+    @Test
+    void keep_and_store_know_no_client() throws IOException {
+        String inBroker = "broker\\.(Batch|BrokerAdapter|Client|Opening|Throttle|TransactionAdapter)\\b";
+        String inConfig = "config\\.(Account|ClientName|ClientQuotas|LiveQuotas|Source|UserRoom)\\b";
+        assertOnlyOutsideKeepAndStore("io\\.tollgate\\.kafka\\.(report\\.|" + inBroker + "|" + inConfig + ")");
+    }
+
+    @Test
+    void keep_and_store_have_no_log_line() throws IOException {
+        assertOnlyOutsideKeepAndStore("\\b(AgentLog|Lasting|slf4j|logging|System\\.(out|err|getLogger))\\b|\"Tollgate");
+    }
+
+    /** The engine's classes are in {@code io.tollgate} itself. */
+    @Test
+    void keep_and_store_use_no_native_library() throws IOException {
+        assertOnlyOutsideKeepAndStore("io\\.tollgate\\.(?!kafka\\.)|System\\.load|\\bnative \\S+ \\w+\\(");
+    }
+
+    private static void assertOnlyOutsideKeepAndStore(String regex) throws IOException {
+        Set<String> packages = packagesWith(regex);
+        assertFalse(packages.isEmpty(), "no package has " + regex);
+        packages.removeIf(name -> !name.matches("(keep|store)(\\..*)?"));
+        assertEquals(Set.of(), packages, "must not have " + regex);
     }
 
     @Test
