@@ -1,6 +1,6 @@
 /**
- * Carries out the plan: {@link Packer} packs entries, {@link Sensors} removes idle sensors, and
- * {@link Refuser} refuses. {@link StepReporter} logs when each action begins and ends, and {@link
- * Forecaster} predicts refusals.
+ * Shrinks producer state within the heap. {@link Packer} packs entries, and {@link IdPacker}
+ * transactional IDs. {@link Merger} merges ended transactions. {@link Sensors} and
+ * {@link IdleVerifications} remove what is idle.
  */
 package io.tollgate.kafka.keep.pack;
