@@ -27,6 +27,8 @@ mod size;
 mod table;
 pub mod text;
 pub mod trace;
+#[cfg(test)]
+mod vectors;
 
 use std::path::PathBuf;
 use std::process::ExitCode;

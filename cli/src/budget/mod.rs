@@ -1,5 +1,6 @@
 //! What the agent does with a heap. The formulas are those of the agent's class `Plan`, which
-//! docs/heap.md explains. Both are tested with tests/vectors/heap.csv.
+//! docs/heap.md explains. The tables heap.csv, store.csv, disk.csv and sizes.csv in tests/vectors
+//! test both.
 
 mod outlook;
 mod verdict;
@@ -265,12 +266,50 @@ impl Budget {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::vectors::{number, rows};
 
     const MIB: u64 = 1 << 20;
 
     /// It has a budget of 256 MiB, refuses from 512 MiB, and has a stock limit of 976 MiB.
     fn one_gib(transactional_id_mib: u64) -> Budget {
         Budget::with_ids(1_024 * MIB, Settings::DEFAULT, transactional_id_mib * MIB, 1.0)
+    }
+
+    #[test]
+    fn entries_move_to_disk_where_the_agent_moves_them() {
+        for row in rows(include_str!("../../../tests/vectors/store.csv")) {
+            let [heap, share, cleaner, ids, whole, store, packed_part] = row;
+            let settings = Settings { heap_share: share.parse().unwrap(), cleaner_bytes: number(cleaner) };
+            let budget = Budget::with_ids(number(heap), settings, number(ids), 1.0);
+            let found = [budget.whole_snapshot_entries, budget.store_entries, budget.packed_part_entries];
+            assert_eq!(found, [whole, store, packed_part].map(number), "{row:?}");
+        }
+    }
+
+    #[test]
+    fn entries_on_disk_take_what_they_take_in_the_agent() {
+        let tiny = Budget::new(MIB, Settings { heap_share: 0.01, ..Settings::DEFAULT });
+        for row in rows(include_str!("../../../tests/vectors/disk.csv")) {
+            let [entries, index_bytes, disk_bytes] = row.map(number);
+            assert_eq!([tiny.index_bytes(entries), tiny.disk_bytes(entries)], [index_bytes, disk_bytes]);
+        }
+    }
+
+    #[test]
+    fn each_size_is_that_of_the_agent() {
+        for [name, pointer_bytes, bytes] in rows(include_str!("../../../tests/vectors/sizes.csv")) {
+            let heap = if pointer_bytes == "4" { WIDE_POINTERS_FROM - 1 } else { WIDE_POINTERS_FROM };
+            let counted = match name {
+                "entry" => entry_bytes(heap),
+                "small_entry" => smallest_entry_bytes(heap),
+                "open_transaction" => Budget::new(heap, Settings::DEFAULT).open_bytes(1),
+                "packed_entry" => PACKED_ENTRY_BYTES,
+                // The tests of `IdTable` check these.
+                "transactional_id" | "partition_of_transaction" | "packed_transactional_id" => continue,
+                _ => panic!("{name}"),
+            };
+            assert_eq!(counted, number(bytes), "{name}, with pointers of {pointer_bytes} bytes");
+        }
     }
 
     #[test]

@@ -36,17 +36,14 @@ impl Pace {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::vectors;
 
     #[test]
     fn the_pace_is_that_of_the_agent() {
-        let vectors = include_str!("../../../../tests/vectors/pace.csv");
-        let rows: Vec<_> = vectors.lines().filter(|line| !line.starts_with('#')).skip(1).collect();
+        let rows = vectors::rows(include_str!("../../../../tests/vectors/pace.csv"));
         assert!(rows.len() >= 10);
         let number = |text: &str| text.parse::<i64>().unwrap();
-        for row in rows {
-            let [name, first, series, per_hour] = row.split(',').collect::<Vec<_>>()[..] else {
-                panic!("{row}")
-            };
+        for [name, first, series, per_hour] in rows {
             let mut samples = vec![number(first)];
             for (count, change) in series.split(' ').map(|word| word.split_once('*').unwrap()) {
                 let last = samples[samples.len() - 1];

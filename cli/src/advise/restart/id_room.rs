@@ -121,3 +121,17 @@ impl IdRoom<'_> {
         self.entries + self.packed_entries - self.open_entries
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::vectors::{number, rows};
+
+    #[test]
+    fn the_ids_need_the_heap_that_the_agent_asks_for() {
+        for row in rows(include_str!("../../../../tests/vectors/id-room.csv")) {
+            let [cleaner_bytes, id_bytes, heap] = row.map(number);
+            assert_eq!(room(heap, cleaner_bytes), id_bytes, "{row:?}");
+        }
+    }
+}

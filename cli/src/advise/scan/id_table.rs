@@ -158,3 +158,35 @@ fn string_bytes(name: &str) -> u64 {
     let bytes_per_unit = if encoding_rs::mem::is_str_latin1(name) { 1 } else { 2 };
     bytes_per_unit * name.encode_utf16().count() as u64
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::vectors::{number, rows};
+
+    #[test]
+    fn each_size_is_that_of_the_agent() {
+        let sizes = rows(include_str!("../../../../tests/vectors/sizes.csv"));
+        for (name, bytes) in [
+            ("transactional_id", ID_BYTES),
+            ("partition_of_transaction", PARTITION_BYTES),
+            ("packed_transactional_id", PACKED_ID_BYTES as u64),
+        ] {
+            assert!(sizes.contains(&[name, "4", &bytes.to_string()]), "{name}");
+        }
+    }
+
+    #[test]
+    fn finished_ids_take_what_they_take_in_the_agent() {
+        for row in rows(include_str!("../../../../tests/vectors/ids.csv")) {
+            let [prefix, digits, count, heap_bytes, packed_bytes] = row;
+            let digits = number(digits) as usize;
+            let mut table = IdTable::new(usize::MAX);
+            for n in 0..number(count) {
+                table.put(&format!("{prefix}{n:0digits$}"), &Transaction::default());
+            }
+            let found = [table.heap_bytes(), table.packed_bytes()];
+            assert_eq!(found, [heap_bytes, packed_bytes].map(number), "{row:?}");
+        }
+    }
+}

@@ -16,12 +16,12 @@ import java.util.Set;
  * <p>The files are <i>settled</i> when the agent has cleaned them on a sound disk. A later snapshot
  * may add one more copy until then.
  */
-final class DiskBound {
+public final class DiskBound {
     /** The bound, as a multiple of the packed size. */
-    private static final int COPIES = 4;
+    public static final int COPIES = 4;
 
     /** The packed size that {@code tollgate size} assumes for an entry. */
-    private static final int BYTES_OF_ENTRY = 16;
+    public static final int BYTES_OF_ENTRY = 16;
 
     /** The link of a shrunk snapshot, the header of its packed file, and that of one block. */
     private static final int BYTES_OF_SEGMENT = 56 + PackedCopy.HEADER_BYTES + 64;

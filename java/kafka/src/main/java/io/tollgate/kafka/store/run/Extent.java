@@ -24,7 +24,7 @@ final class Extent extends Chunk {
     static final int TARGET_BYTES = 8_192;
 
     /** The bytes of heap for this object and its slot in a list, without compressed pointers. */
-    private static final int HEAP_BYTES = 120;
+    static final int HEAP_BYTES = 120;
 
     /** The bytes of heap that {@link #removed} takes beside its bits. */
     private static final int BIT_SET_BYTES = 56;
