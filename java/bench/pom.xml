@@ -17,8 +17,6 @@
     <!-- Nothing depends on this module. -->
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-
-    <maven.compiler.release>25</maven.compiler.release>
   </properties>
 
   <dependencies>

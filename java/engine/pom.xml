@@ -13,6 +13,11 @@
   <name>Tollgate engine</name>
   <description>The admission engine behind JNI, with its native library inside the jar.</description>
 
+  <properties>
+    <!-- The jar is inside the agent. tests/platforms also runs its tests on that Java. -->
+    <maven.compiler.release>${broker.java}</maven.compiler.release>
+  </properties>
+
   <dependencies>
     <!-- Only for io.tollgate.kip936. Whoever uses that package has kafka-clients already. -->
     <dependency>

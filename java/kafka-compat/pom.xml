@@ -24,6 +24,7 @@
   <name>Calls that differ between Kafka versions</name>
 
   <properties>
+    <maven.compiler.release>${broker.java}</maven.compiler.release>
     <!-- The version of Kafka 4.4.0. Older Kafka versions have older releases of Scala 2.13. -->
     <scala.version>2.13.18</scala.version>
   </properties>

@@ -14,6 +14,8 @@
   <description>Guards an unmodified Kafka broker against floods of producer IDs; one jar for -javaagent.</description>
 
   <properties>
+    <maven.compiler.release>${broker.java}</maven.compiler.release>
+    <maven.compiler.testRelease>25</maven.compiler.testRelease>
     <!-- The parent turns off the C2 compiler. These options leave it on, because the simulated
          floods run long enough to gain from C2. They also limit inlining, to compile faster. -->
     <unit.jvm>-XX:FreqInlineSize=50 -XX:InlineSmallCode=500</unit.jvm>
@@ -102,6 +104,20 @@
                 <!-- New JDKs warn about Java 8. -->
                 <arg>-Xlint:all,-options,-classfile,-path</arg>
               </compilerArgs>
+            </configuration>
+          </execution>
+          <!-- LivesIT and KnownRequestIT run these classes on each broker's Java. The other tests use them, too. -->
+          <execution>
+            <id>tests-on-brokers-java</id>
+            <phase>process-test-resources</phase>
+            <goals>
+              <goal>testCompile</goal>
+            </goals>
+            <configuration>
+              <testRelease>${broker.java}</testRelease>
+              <compileSourceRoots>
+                <compileSourceRoot>${project.basedir}/src/test/java17</compileSourceRoot>
+              </compileSourceRoots>
             </configuration>
           </execution>
         </executions>

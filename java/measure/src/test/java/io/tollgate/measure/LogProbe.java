@@ -298,7 +298,7 @@ public final class LogProbe implements LogProbeMBean {
     /** Leaves out collections, and the time in which the thread only lacked a processor. */
     private static long waitedMs() {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-        ThreadInfo thread = threads.getThreadInfo(Thread.currentThread().getId());
+        ThreadInfo thread = threads.getThreadInfo(Thread.currentThread().threadId());
         return thread.getBlockedTime() + thread.getWaitedTime();
     }
 
