@@ -29,6 +29,8 @@ jobs:
       - uses: ./.github/actions/tools
       # A new Rust brings new lints, which must not fail a commit that has nothing to do with them.
       - run: rustup default 1.100.1 && rustup component add clippy rustfmt
+      # Tests mount a small disk for a broker in a user namespace, which Ubuntu forbids by default.
+      - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/run
       - uses: actions/upload-artifact@v6
         if: failure()

@@ -2,9 +2,9 @@ package io.tollgate.it.cluster;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.tollgate.it.Ci;
+import io.tollgate.it.Tools;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerBuilder;
@@ -87,7 +87,7 @@ class TieredStorage {
 
     @BeforeEach
     void start() throws Exception {
-        assumeTrue(Files.isDirectory(PLUGIN), "java/it/pom.xml fetches no remote storage for this Kafka");
+        Tools.require(Files.isDirectory(PLUGIN), "java/it/pom.xml fetches no remote storage for this Kafka");
         cluster = BrokerCluster.start(2, this::node);
         admin = cluster.admin();
         Map<String, String> settings = Map.of(

@@ -1,7 +1,6 @@
 package io.tollgate.it.unguarded;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
+import io.tollgate.it.Tools;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,7 +22,8 @@ public final class Namespace {
     private Namespace() {}
 
     /**
-     * Mounts an empty tmpfs for the broker. Skips the test if the machine allows nobody to mount.
+     * Mounts an empty tmpfs for the broker. The test {@linkplain Tools#require requires} a machine
+     * that allows that.
      *
      * @param options as mount takes them
      * @param directory the mount point, which must exist
@@ -45,20 +45,20 @@ public final class Namespace {
                 return command.toArray(String[]::new);
             }
         }
-        assumeTrue(false, "neither unshare -rm nor unshare -m can mount a tmpfs here");
+        Tools.require(false, "neither unshare -rm nor unshare -m can mount a tmpfs here");
         throw new AssertionError();
     }
 
     /**
-     * Lets file permissions apply to the broker, even if the tests run as root. Skips the test if
-     * that is not possible.
+     * Lets file permissions apply to the broker, even if the tests run as root. The test
+     * {@linkplain Tools#require requires} that to be possible.
      */
     static String[] withoutRights() throws Exception {
         if (!isRoot()) {
             return new String[0];
         }
         List<String> command = List.of("setpriv", "--bounding-set=-dac_override,-dac_read_search");
-        assumeTrue(
+        Tools.require(
                 works(command),
                 "the tests run as root, and setpriv can't drop the rights that override file permissions");
         return command.toArray(String[]::new);

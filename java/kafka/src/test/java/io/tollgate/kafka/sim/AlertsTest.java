@@ -2,8 +2,8 @@ package io.tollgate.kafka.sim;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tollgate.kafka.Tools;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +39,8 @@ class AlertsTest {
 
     @Test
     void the_model_fires_for_as_long_as_the_rules(@TempDir Path folder) throws Exception {
-        assumeTrue(new ProcessBuilder("sh", "-c", "command -v promtool").start().waitFor() == 0, "needs promtool");
+        Tools.require(
+                new ProcessBuilder("sh", "-c", "command -v promtool").start().waitFor() == 0, "needs promtool");
         String rules = Files.readString(Path.of("../../examples/prometheus/tollgate.rules.yml"));
         Files.writeString(
                 folder.resolve("rules.yml"),

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tollgate.kafka.Tools;
 import io.tollgate.kafka.keep.load.SnapshotLoads;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.sim.FakeLog;
@@ -97,7 +97,7 @@ class StoreFilesTest {
     /** Returns the number of this process's open files in the log directory. */
     private long openFiles() throws IOException {
         Path descriptors = Path.of("/proc/self/fd");
-        assumeTrue(Files.isDirectory(descriptors), "needs Linux");
+        Tools.require(Files.isDirectory(descriptors), "needs Linux");
         Path root = folder.toRealPath();
         try (Stream<Path> all = Files.list(descriptors)) {
             return all.filter(link -> leadsInto(link, root)).count();
