@@ -88,7 +88,7 @@ public record KafkaVersion(String version, String generation, boolean zooKeeper,
 
     /** The home of its JDK. */
     public Path java() {
-        return Jdks.home(jdk);
+        return Jdks.forBroker(jdk);
     }
 
     public BrokerBuilder guarded(String name) {

@@ -16,6 +16,15 @@ public final class Jdks {
 
     private Jdks() {}
 
+    /**
+     * Returns the home of the JDK for a broker that kafka-versions.txt runs on this one. The system
+     * property {@code tollgate.brokers.java} names a home for all brokers instead.
+     */
+    public static Path forBroker(int feature) {
+        String home = System.getProperty("tollgate.brokers.java");
+        return home == null ? home(feature) : Path.of(home);
+    }
+
     public static Path home(int feature) {
         return feature == OWN ? Path.of(System.getProperty("java.home")) : HOMES.computeIfAbsent(feature, Jdks::find);
     }

@@ -31,7 +31,7 @@ public final class VersionTable {
     /** Returns the home of the JDK that runs a version by default: that of the first row of its minor version. */
     static Path java(String version) {
         String minor = version.substring(0, version.lastIndexOf('.') + 1);
-        return Jdks.home(rows().stream()
+        return Jdks.forBroker(rows().stream()
                 .filter(row -> row[VERSION].startsWith(minor))
                 .map(row -> Integer.parseInt(row[JDK]))
                 .findFirst()
