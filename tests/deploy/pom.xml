@@ -13,7 +13,7 @@
     <dependency>
       <groupId>io.strimzi</groupId>
       <artifactId>api</artifactId>
-      <version>1.2.0</version>
+      <version>1.4.0</version>
     </dependency>
     <dependency>
       <groupId>io.strimzi</groupId>
