@@ -25,9 +25,10 @@ pub struct Stats {
     /// These are known keys that moved to the newest layer, and keys that `remember` recorded. If
     /// callers race to record the same key again, each is counted.
     pub re_recorded: u64,
-    /// New keys that had been forgotten less than a layer period before.
+    /// Keys that were charged again, because they came back just after the window had ended.
     ///
-    /// If this grows, use a longer window or more layers.
+    /// They had been forgotten less than a layer period before. If this grows, use a longer window
+    /// or more layers.
     pub ghost_hits: u64,
     /// Keys remembered now. Exact up to 64, an estimate above.
     ///

@@ -77,7 +77,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>GhostHits:'
     name: tollgate_user_ghost_producer_ids_total
     type: COUNTER
-    help: "New producer IDs that had been forgotten less than a layer period before."
+    help: "Producer IDs that were charged again, because they came back just after the window had ended."
     labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>QuotaPerHour:'
     name: tollgate_user_quota_producer_ids_per_hour
@@ -133,7 +133,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>GhostHits:'
     name: tollgate_ghost_producer_ids_total
     type: COUNTER
-    help: "New producer IDs that had been forgotten less than a layer period before."
+    help: "Producer IDs that were charged again, because they came back just after the window had ended."
   - pattern: '^kafka.server<type=ProducerIds><>Fill:'
     name: tollgate_filter_fill_ratio
     type: GAUGE
@@ -225,7 +225,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>DiskLimitPercent:'
     name: tollgate_disk_limit_percent
     type: GAUGE
-    help: "How close the fullest disk is to taking no more entries. 0 while a broker without the agent could hold all producer state."
+    help: "How close the fullest disk is to taking no more entries, which happens at 100. It is 0 while a broker without the agent could hold all producer state."
   - pattern: '^kafka.server<type=ProducerIds><>HeapTopSource: (.*)\t(.*)\t(.*)'
     name: tollgate_top_source
     type: GAUGE
@@ -287,7 +287,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>StoreBlocked:'
     name: tollgate_store_blocked
     type: GAUGE
-    help: "1 if a write to the store failed or found no space within the last minute, and none has worked on that disk since."
+    help: "1 while entries cannot move to a disk: a write to the store failed or found no space within the last minute, and none has worked on that disk since."
   - pattern: '^kafka.server<type=ProducerIds><>PackedFileBytes:'
     name: tollgate_packed_file_bytes
     type: GAUGE
@@ -299,7 +299,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapStep:'
     name: tollgate_heap_step
     type: GAUGE
-    help: "2 while new producers are refused for the heap, and otherwise 0. The other modes show what enforce would do, but observe ignores entries."
+    help: "2 while new producers are refused for the heap, and otherwise 0. In the modes pack and observe, it shows what enforce would do, but observe ignores entries."
   - pattern: '^kafka.server<type=ProducerIds><>HeapStepTaken:'
     name: tollgate_heap_step_taken
     type: GAUGE
@@ -319,7 +319,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>Forgotten:'
     name: tollgate_forgotten_entries_total
     type: COUNTER
-    help: "Packed entries that could be neither loaded nor replayed, as after the loss of their file. It errs upwards."
+    help: "Producer entries that the broker has lost, because it could neither load their file nor rebuild them from the log. The count may be too high."
   - pattern: '^kafka.server<type=ProducerIds><>BeyondStockLimit:'
     name: tollgate_beyond_stock_limit
     type: GAUGE
@@ -339,7 +339,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>RefusedForHeap:'
     name: tollgate_refused_for_heap_requests_total
     type: COUNTER
-    help: "Requests that were really refused for the heap, so only in mode enforce."
+    help: "Requests that were refused for the heap or for a full disk. Only mode enforce refuses any."
   - pattern: '^kafka.server<type=ProducerIds><>HeapSharedAccounts:'
     name: tollgate_heap_shared_accounts_total
     type: COUNTER

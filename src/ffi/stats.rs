@@ -26,8 +26,9 @@ pub struct tollgate_stats {
     /// newest layer, and keys that tollgate_remember recorded. If callers race to record the same
     /// key again, each is counted.
     pub re_recorded: u64,
-    /// New keys that had been forgotten less than a layer period before. If this grows, use a
-    /// longer window or more layers.
+    /// Keys that were charged again, because they came back just after the window had ended. They
+    /// had been forgotten less than a layer period before. If this grows, use a longer window or
+    /// more layers.
     pub ghost_hits: u64,
     /// Keys remembered now. Exact up to 64, an estimate above. Under a key limit it is exact at any
     /// size.

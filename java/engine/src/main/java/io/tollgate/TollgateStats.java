@@ -11,8 +11,9 @@ package io.tollgate;
  * @param reRecorded Keys that were recorded again, without a charge. These are known keys that
  *     moved to the newest layer, and keys that {@code remember} recorded. If callers race to record
  *     the same key again, each is counted.
- * @param ghostHits New keys that had been forgotten less than a layer period before. If this grows,
- *     use a longer window or more layers.
+ * @param ghostHits Keys that were charged again, because they came back just after the window had
+ *     ended. They had been forgotten less than a layer period before. If this grows, use a longer
+ *     window or more layers.
  * @param livePids Keys remembered now. Exact up to 64, an estimate above. Under a key limit it is
  *     exact at any size.
  * @param layers Live layers of the filter. A principal with up to 64 keys needs none. Neither does
