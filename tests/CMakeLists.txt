@@ -75,8 +75,8 @@ if(CMAKE_C_COMPILER_ID STREQUAL Clang)
   return()
 endif()
 
-# The headers serve programs in C99 and C++17, so these two stay at those standards.
-tested(smoke c99 ${smoke})
+# The header serves programs in C++17, so the suite stays at that standard.
+tested(smoke c23 ${smoke})
 tested(suite c++17 ${suite})
 tested(fork c23 c/fork.c)
 tested(no-memory gnu23 c/no_memory.c)

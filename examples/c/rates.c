@@ -2,11 +2,11 @@
 #include <stdio.h>
 #include <tollgate.h>
 
-int main(void) {
+int main() {
     char error[160] = "", json[80];
-    tollgate_windowed_rate *rate = NULL;
-    tollgate_token_bucket *bucket = NULL;
-    tollgate_dispatch_estimator *estimator = NULL;
+    tollgate_windowed_rate *rate = nullptr;
+    tollgate_token_bucket *bucket = nullptr;
+    tollgate_dispatch_estimator *estimator = nullptr;
     if (tollgate_windowed_rate_new(TOLLGATE_POLICY_OVERLAP, 11, 1000, &rate, error, sizeof error) ||
         tollgate_token_bucket_new(5.0, 500.0, 0, &bucket, error, sizeof error) ||
         tollgate_dispatch_estimator_new(true, &estimator)) {
@@ -28,7 +28,7 @@ int main(void) {
 
     /* A consumer got 25 messages in 2 entries, and has permits for 100 more. */
     tollgate_dispatch_estimator_record_push(estimator, 25, 2);
-    tollgate_dispatch_estimator_to_json(estimator, json, sizeof json, NULL);
+    tollgate_dispatch_estimator_to_json(estimator, json, sizeof json, nullptr);
     printf("%s: read %u entries\n", json, (unsigned)tollgate_dispatch_estimator_entries_to_read(estimator, 100, 500));
 
     tollgate_dispatch_estimator_free(estimator);

@@ -5,19 +5,19 @@
 #include <tollgate.h>
 #include <unistd.h>
 
-static const char PATH[] = "logins.tollgate"; /* contains the hash seed: keep it private */
+constexpr char PATH[] = "logins.tollgate"; /* contains the hash seed: keep it private */
 
 /* Snapshots need a clock that continues across the restart. */
-static uint64_t now_ms(void) {
+static uint64_t now_ms() {
     struct timespec now;
     timespec_get(&now, TIME_UTC);
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
-int main(void) {
+int main() {
     char error[512] = "";
-    tollgate_principal *alice = NULL;
-    tollgate_engine *gate = NULL;
+    tollgate_principal *alice = nullptr;
+    tollgate_engine *gate = nullptr;
     tollgate_restored restored;
     tollgate_config *config = tollgate_config_new();
 

@@ -3,10 +3,10 @@
 #include <string.h>
 #include <tollgate.h>
 
-int main(void) {
+int main() {
     const char *file = "series.tollgate";
     char error[256] = "", tenant[256], series[4096];
-    tollgate_key_limiter *limiter = NULL;
+    tollgate_key_limiter *limiter = nullptr;
     tollgate_key_limiter_config *config = tollgate_key_limiter_config_new();
     tollgate_key_limiter_config_set_key_limit(config, 1000);
     tollgate_status status =

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <tollgate.h>
 
-int main(void) {
+int main() {
     static const uint64_t keys[] = {1000, 100000, 10000000};
     tollgate_config *config = tollgate_config_new(); /* use the same settings as for the engine */
     for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {

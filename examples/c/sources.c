@@ -2,13 +2,13 @@
 #include <stdio.h>
 #include <tollgate.h>
 
-int main(void) {
+int main() {
     const uint64_t guesser = 0xcb007128, home = 0xc0000211; /* 203.0.113.40 and 192.0.2.17 */
     char error[160] = "";
-    tollgate_principal *alice = NULL;
-    tollgate_engine *gate = NULL;
+    tollgate_principal *alice = nullptr;
+    tollgate_engine *gate = nullptr;
     tollgate_config *config = tollgate_config_new();
-    tollgate_config_set_default_quota(config, 10.0, 1.0, NULL, 0); /* ten new devices an hour */
+    tollgate_config_set_default_quota(config, 10.0, 1.0, nullptr, 0); /* ten new devices an hour */
     tollgate_status status = tollgate_engine_new(config, &gate, error, sizeof error);
     tollgate_config_free(config);
     if (status != TOLLGATE_STATUS_OK || tollgate_intern(gate, "alice", 5, 0, &alice) != TOLLGATE_STATUS_OK) {

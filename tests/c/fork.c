@@ -11,11 +11,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FORKS 8
-#define THREADS 4
-#define NEW_PIDS 10000
+constexpr int FORKS = 8;
+constexpr int THREADS = 4;
+constexpr int NEW_PIDS = 10000;
 /* The configured rate lets up to one child in a hundred meet a false positive. */
-#define MOST_FALSE_POSITIVES 5
+constexpr int MOST_FALSE_POSITIVES = 5;
 
 static tollgate_engine *engine;
 static tollgate_bloom_filter *filter;
@@ -25,7 +25,7 @@ static tollgate_bloom_filter *short_filter;
 static char path[64];
 static atomic_bool stop;
 
-static uint64_t now_ms(void) {
+static uint64_t now_ms() {
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
@@ -33,7 +33,7 @@ static uint64_t now_ms(void) {
 
 /* A principal takes its place with its first key. In a full table, that key is refused. */
 static bool add_principal(const char *name) {
-    tollgate_principal *other = NULL;
+    tollgate_principal *other = nullptr;
     tollgate_intern(engine, name, strlen(name), now_ms(), &other);
     uint64_t decision = tollgate_track(engine, other, 0, now_ms());
     tollgate_principal_free(other);
@@ -50,11 +50,11 @@ static void *track_new_pids(void *first) {
         add_principal(name);
         pid++;
     }
-    return NULL;
+    return nullptr;
 }
 
-static bool save(void) {
-    return tollgate_bloom_filter_save(small_filter, path, strlen(path), NULL, 0) == TOLLGATE_STATUS_OK;
+static bool save() {
+    return tollgate_bloom_filter_save(small_filter, path, strlen(path), nullptr, 0) == TOLLGATE_STATUS_OK;
 }
 
 /* A child must not wait for the save that this thread is making at the fork. */
@@ -62,10 +62,10 @@ static void *keep_saving(void *has_failed) {
     while (!atomic_load(&stop)) {
         *(bool *)has_failed |= !save();
     }
-    return NULL;
+    return nullptr;
 }
 
-static int count_keys_of_children(void) {
+static int count_keys_of_children() {
     int count = 0;
     for (uint64_t key = 0; key < NEW_PIDS; key++) {
         count += tollgate_bloom_filter_contains(filter, tollgate_integer(key));
@@ -75,7 +75,7 @@ static int count_keys_of_children(void) {
 
 /* The forking thread has just read the library's clock. In the child, that clock must go on from
  * there: a key stays for the window of a second, and at most a third longer. */
-static bool child_has_the_right_time(void) {
+static bool child_has_the_right_time() {
     const struct timespec pause = {0, 20000000};
     const tollgate_key key = tollgate_text("timed");
     uint64_t before_insert = now_ms();
@@ -89,12 +89,12 @@ static bool child_has_the_right_time(void) {
         if (before_lookup - after_insert > 1340) {
             return false;
         }
-        nanosleep(&pause, NULL);
+        nanosleep(&pause, nullptr);
     }
 }
 
 /* Uses new IDs and new names, so that it meets any lock that another thread left behind. */
-static int child(void) {
+static int child() {
     char name[32];
     int false_positives = 0;
     alarm(60); /* ends the child if it hangs */
@@ -119,18 +119,18 @@ static int child(void) {
     return count_keys_of_children() == NEW_PIDS && save() ? 0 : 3;
 }
 
-int main(void) {
+int main() {
     tollgate_config *config = tollgate_config_new();
     tollgate_config_set_false_positive_rate(config, 1e-6);
     /* Short, so that the threads never fill the memory, however long this takes. */
     tollgate_config_set_window_ms(config, 1000);
-    if (tollgate_engine_new(config, &engine, NULL, 0) != TOLLGATE_STATUS_OK) {
+    if (tollgate_engine_new(config, &engine, nullptr, 0) != TOLLGATE_STATUS_OK) {
         return 1;
     }
     tollgate_config_free(config);
     tollgate_intern(engine, "alice", 5, now_ms(), &alice);
     /* Its layers are mapped. A child must get a copy of them, and not share them. */
-    if (tollgate_bloom_filter_new(1000000, 3600000, 1e-6, &filter, NULL, 0) != TOLLGATE_STATUS_OK) {
+    if (tollgate_bloom_filter_new(1000000, 3600000, 1e-6, &filter, nullptr, 0) != TOLLGATE_STATUS_OK) {
         return 1;
     }
     tollgate_bloom_filter_insert(filter, tollgate_integer(NEW_PIDS));
@@ -138,15 +138,15 @@ int main(void) {
     bool has_save_failed = false;
     pthread_t saver;
     snprintf(path, sizeof path, "/tmp/tollgate-fork-%ld", (long)getpid());
-    tollgate_bloom_filter_new(100, 3600000, 0.01, &small_filter, NULL, 0);
-    tollgate_bloom_filter_new(100, 1000, 1e-6, &short_filter, NULL, 0);
-    pthread_create(&saver, NULL, keep_saving, &has_save_failed);
+    tollgate_bloom_filter_new(100, 3600000, 0.01, &small_filter, nullptr, 0);
+    tollgate_bloom_filter_new(100, 1000, 1e-6, &short_filter, nullptr, 0);
+    pthread_create(&saver, nullptr, keep_saving, &has_save_failed);
 
     pthread_t threads[THREADS];
     uint64_t first[THREADS];
     for (int i = 0; i < THREADS; i++) {
         first[i] = (uint64_t)(i + 1) << 40;
-        pthread_create(&threads[i], NULL, track_new_pids, &first[i]);
+        pthread_create(&threads[i], nullptr, track_new_pids, &first[i]);
     }
     int passed = 0;
     for (int i = 0; i < FORKS; i++) {
@@ -165,9 +165,9 @@ int main(void) {
     }
     atomic_store(&stop, true);
     for (int i = 0; i < THREADS; i++) {
-        pthread_join(threads[i], NULL);
+        pthread_join(threads[i], nullptr);
     }
-    pthread_join(saver, NULL);
+    pthread_join(saver, nullptr);
     tollgate_bloom_filter_free(small_filter);
     tollgate_bloom_filter_free(short_filter);
     if (has_save_failed || remove(path) != 0) {

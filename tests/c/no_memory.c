@@ -22,7 +22,7 @@ static int checks;
 static void limit_the_memory(struct rlimit limit, unsigned long mebibytes) {
     unsigned long pages = 0;
     FILE *sizes = fopen("/proc/self/statm", "r");
-    CHECK(sizes != NULL && fscanf(sizes, "%lu", &pages) == 1);
+    CHECK(sizes != nullptr && fscanf(sizes, "%lu", &pages) == 1);
     fclose(sizes);
     limit.rlim_cur = pages * (unsigned long)sysconf(_SC_PAGESIZE) + (mebibytes << 20);
     CHECK(setrlimit(RLIMIT_AS, &limit) == 0);
@@ -30,8 +30,8 @@ static void limit_the_memory(struct rlimit limit, unsigned long mebibytes) {
 
 /* The first layer would take 88 MB, which the system no longer gives. */
 static void a_filter_goes_on_with_a_smaller_layer(struct rlimit before) {
-    tollgate_bloom_filter *seen = NULL;
-    CHECK(tollgate_bloom_filter_new(100000000, 3600000, 0.001, &seen, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_bloom_filter *seen = nullptr;
+    CHECK(tollgate_bloom_filter_new(100000000, 3600000, 0.001, &seen, nullptr, 0) == TOLLGATE_STATUS_OK);
     limit_the_memory(before, 1);
     CHECK(tollgate_bloom_filter_insert(seen, tollgate_integer(7)));
     CHECK(!tollgate_bloom_filter_insert(seen, tollgate_integer(7)));
@@ -42,8 +42,8 @@ static void a_filter_goes_on_with_a_smaller_layer(struct rlimit before) {
 /* The filter has no limit of its own, and its keys would take 20 MB. */
 static void a_filter_forgets_old_keys_if_the_system_has_no_memory(struct rlimit before) {
     const uint64_t keys = 4000000;
-    tollgate_bloom_filter *seen = NULL;
-    CHECK(tollgate_bloom_filter_new(1000, 3600000, 0.001, &seen, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_bloom_filter *seen = nullptr;
+    CHECK(tollgate_bloom_filter_new(1000, 3600000, 0.001, &seen, nullptr, 0) == TOLLGATE_STATUS_OK);
     limit_the_memory(before, 4);
     for (uint64_t key = 0; key < keys; key++) {
         tollgate_bloom_filter_insert(seen, tollgate_integer(key));
@@ -65,12 +65,12 @@ static void an_engine_goes_on_if_the_system_has_no_memory(struct rlimit before, 
         return;
     }
     tollgate_config *config = tollgate_config_new();
-    tollgate_engine *engine = NULL;
-    tollgate_principal *principal = NULL;
+    tollgate_engine *engine = nullptr;
+    tollgate_principal *principal = nullptr;
     tollgate_totals totals;
     uint64_t last = 0, forgotten = 0;
     CHECK(tollgate_config_set_max_principals(config, 100000) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_set_default_key_limit(engine, key_limit, 0) == TOLLGATE_STATUS_OK);
     limit_the_memory(before, 8);
     for (int number = 0; number < names; number++) {
@@ -93,16 +93,16 @@ static void an_engine_goes_on_if_the_system_has_no_memory(struct rlimit before, 
         CHECK(totals.stats.known < keys / 500 && forgotten <= totals.stats.known);
     } else {
         CHECK(tollgate_decision_kind(last) == TOLLGATE_KIND_THROTTLED && tollgate_contains(engine, principal, 0, 0));
-        CHECK(tollgate_refusal(engine, principal, NULL, keys, 0) == TOLLGATE_REASON_MEMORY);
+        CHECK(tollgate_refusal(engine, principal, nullptr, keys, 0) == TOLLGATE_REASON_MEMORY);
     }
     _exit(0);
 }
 
-int main(void) {
+int main() {
     char error[160] = "";
     tollgate_config *config = tollgate_config_new();
-    tollgate_engine *engine = NULL, *restored = NULL;
-    tollgate_principal *alice = NULL;
+    tollgate_engine *engine = nullptr, *restored = nullptr;
+    tollgate_principal *alice = nullptr;
     size_t length;
     struct rlimit before;
     /* First, because the allocator keeps what the other tests have freed. */
@@ -114,7 +114,7 @@ int main(void) {
 
     /* Each of these principals takes over a mebibyte. */
     CHECK(tollgate_config_set_false_positive_rate(config, 1e-6) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == TOLLGATE_STATUS_OK);
     for (char name = 'a'; name <= 'z'; name++) {
         tollgate_principal_free(alice);
         tollgate_intern(engine, &name, 1, 0, &alice);
@@ -127,14 +127,14 @@ int main(void) {
     CHECK(length > 20 << 20);
 
     limit_the_memory(before, 1);
-    CHECK(tollgate_snapshot_new(engine, 0) == NULL);
-    CHECK(tollgate_engine_restore(config, bytes, length, 0, &restored, NULL, error, sizeof error) ==
+    CHECK(tollgate_snapshot_new(engine, 0) == nullptr);
+    CHECK(tollgate_engine_restore(config, bytes, length, 0, &restored, nullptr, error, sizeof error) ==
           TOLLGATE_STATUS_FULL);
-    CHECK(strstr(error, "not enough memory for a restore") != NULL && restored == NULL);
+    CHECK(strstr(error, "not enough memory for a restore") != nullptr && restored == nullptr);
     CHECK(tollgate_contains(engine, alice, 99, 0));
 
     CHECK(setrlimit(RLIMIT_AS, &before) == 0);
-    CHECK(tollgate_engine_restore(config, bytes, length, 0, &restored, NULL, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_restore(config, bytes, length, 0, &restored, nullptr, nullptr, 0) == TOLLGATE_STATUS_OK);
     tollgate_engine_free(restored);
     tollgate_snapshot_free(snapshot);
     tollgate_principal_free(alice);

@@ -2,7 +2,6 @@
  * "name panics", the number of panics that the call met. It must be one, and the process must
  * survive. All arguments are zeros, because the panic comes before any of them is read. */
 #include <dlfcn.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
@@ -14,7 +13,7 @@ typedef uint64_t (*injected)(void);
 /* ISO C cannot cast the address of an object to that of a function. */
 static int find(void *library, const char *name, void *function) {
     void *symbol = dlsym(library, name);
-    if (symbol == NULL) {
+    if (symbol == nullptr) {
         fprintf(stderr, "panics: %s not found\n", name);
         return 1;
     }
@@ -25,8 +24,8 @@ static int find(void *library, const char *name, void *function) {
 int main(int argc, char **argv) {
     inject ask;
     injected count;
-    void *library = argc > 1 ? dlopen(argv[1], RTLD_NOW) : NULL;
-    if (library == NULL) {
+    void *library = argc > 1 ? dlopen(argv[1], RTLD_NOW) : nullptr;
+    if (library == nullptr) {
         fprintf(stderr, "panics: usage: panics LIBRARY FUNCTION...\n");
         return 1;
     }

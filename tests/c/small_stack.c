@@ -9,8 +9,8 @@
 #include <string.h>
 #include <tollgate.h>
 
-#define MINUTE 60000u
-#define KEYS 3000u
+constexpr unsigned MINUTE = 60000;
+constexpr unsigned KEYS = 3000;
 #define NAME(text) (text), sizeof(text) - 1
 
 static int checks;
@@ -102,7 +102,7 @@ static void key_limits(const tollgate_engine *engine, const tollgate_principal *
     const uint64_t key = tollgate_key_of(engine, NAME("a key that is new"));
     CHECK(tollgate_has_place(engine, alice));
     CHECK(exported_kind(tollgate_track(engine, alice, key, now)) == TOLLGATE_KIND_THROTTLED);
-    CHECK(tollgate_refusal(engine, alice, NULL, key, now) == TOLLGATE_REASON_KEY_LIMIT);
+    CHECK(tollgate_refusal(engine, alice, nullptr, key, now) == TOLLGATE_REASON_KEY_LIMIT);
     SUCCEEDS(tollgate_wait_ms(engine, alice, 1, now, &number));
     SUCCEEDS(tollgate_wait_ms_from(engine, alice, 2, 1, now, &number));
     SUCCEEDS(tollgate_clear_key_limit(engine, NAME("alice"), now));
@@ -128,24 +128,24 @@ static void reads(const tollgate_engine *engine, const tollgate_principal *alice
 
 static void restarts(const tollgate_config *config, const tollgate_engine *engine, uint64_t now) {
     const char *path = getenv("TOLLGATE_SMOKE_FILE");
-    tollgate_engine *again = NULL;
+    tollgate_engine *again = nullptr;
     tollgate_restored restored;
     size_t length;
-    CHECK(path != NULL);
+    CHECK(path != nullptr);
     tollgate_snapshot *snapshot = tollgate_snapshot_new(engine, now);
     const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
     SUCCEEDS(tollgate_engine_restore(config, bytes, length, now, &again, &restored, text, sizeof text));
     CHECK(restored.principals == 2 && restored.layers >= 3);
     tollgate_engine_free(again);
-    CHECK(tollgate_engine_restore(config, bytes, length - 1, now, &again, NULL, text, sizeof text) ==
+    CHECK(tollgate_engine_restore(config, bytes, length - 1, now, &again, nullptr, text, sizeof text) ==
           TOLLGATE_STATUS_DAMAGED);
 
     SUCCEEDS(tollgate_snapshot_write(snapshot, path, strlen(path), text, sizeof text));
     SUCCEEDS(tollgate_engine_save(engine, path, strlen(path), now, text, sizeof text));
-    SUCCEEDS(tollgate_engine_restore_file(config, path, strlen(path), now, &again, NULL, text, sizeof text));
+    SUCCEEDS(tollgate_engine_restore_file(config, path, strlen(path), now, &again, nullptr, text, sizeof text));
     tollgate_engine_free(again);
     CHECK(remove(path) == 0);
-    CHECK(tollgate_engine_restore_file(config, path, strlen(path), now, &again, NULL, text, sizeof text) ==
+    CHECK(tollgate_engine_restore_file(config, path, strlen(path), now, &again, nullptr, text, sizeof text) ==
           TOLLGATE_STATUS_IO);
     tollgate_snapshot_free(snapshot);
 }
@@ -167,8 +167,8 @@ static void fill_the_memory(const tollgate_engine *engine, const tollgate_princi
 
 /* Under a key limit, pages grow and split until the memory is full. */
 static void fill_a_table(const tollgate_config *config) {
-    tollgate_engine *engine = NULL;
-    tollgate_principal *carol = NULL, *dave = NULL;
+    tollgate_engine *engine = nullptr;
+    tollgate_principal *carol = nullptr, *dave = nullptr;
     uint64_t refused = 0;
     SUCCEEDS(tollgate_engine_new(config, &engine, text, sizeof text));
     SUCCEEDS(tollgate_clear_default_quota(engine, 0));
@@ -194,8 +194,8 @@ static void fill_a_table(const tollgate_config *config) {
 
 static void an_engine(tollgate_limiter limiter) {
     tollgate_config *config = settings(limiter);
-    tollgate_engine *engine = NULL;
-    tollgate_principal *alice = NULL, *bob = NULL;
+    tollgate_engine *engine = nullptr;
+    tollgate_principal *alice = nullptr, *bob = nullptr;
     SUCCEEDS(tollgate_engine_new(config, &engine, text, sizeof text));
     SUCCEEDS(tollgate_intern(engine, NAME("alice"), 0, &alice));
     const uint64_t now = grow(engine, alice);
@@ -233,12 +233,12 @@ static void filter_takes_many(const tollgate_bloom_filter *filter) {
     CHECK(answers[KEYS - 1]);
 }
 
-static void filter_restarts(void) {
+static void filter_restarts() {
     const char *path = getenv("TOLLGATE_SMOKE_FILE");
-    tollgate_bloom_filter *filter = NULL, *again = NULL;
+    tollgate_bloom_filter *filter = nullptr, *again = nullptr;
     uint64_t now = 0;
     size_t length;
-    CHECK(path != NULL);
+    CHECK(path != nullptr);
     SUCCEEDS(tollgate_bloom_filter_restore_file(1000, MINUTE, 1e-6, 1 << 20, read_clock, &now, path, strlen(path),
                                                 &filter, text, sizeof text));
     filter_takes_many(filter);
@@ -259,8 +259,8 @@ static void filter_restarts(void) {
 }
 
 /* The filter grows until it loses keys, and then a call cleans up. */
-static void a_bloom_filter(void) {
-    tollgate_bloom_filter *filter = NULL;
+static void a_bloom_filter() {
+    tollgate_bloom_filter *filter = nullptr;
     uint64_t now = 0;
     SUCCEEDS(tollgate_bloom_filter_new(1000, MINUTE, 0.001, &filter, text, sizeof text));
     CHECK(tollgate_bloom_filter_insert(filter, tollgate_text("order")));
@@ -279,35 +279,35 @@ static void a_bloom_filter(void) {
 }
 
 /* The functions without a clock kind call these, so here they only need to start. */
-static void clock_kinds(void) {
+static void clock_kinds() {
     const uint32_t real = TOLLGATE_CLOCK_KIND_REAL;
     const char *path = getenv("TOLLGATE_SMOKE_FILE");
-    tollgate_bloom_filter *filter = NULL;
-    tollgate_windowed_rate *rate = NULL;
-    tollgate_token_bucket *bucket = NULL;
-    tollgate_gcra *gcra = NULL;
-    CHECK(path != NULL);
-    SUCCEEDS(tollgate_bloom_filter_new_with_clock_kind(9, MINUTE, 0.1, 0, NULL, NULL, real, &filter, NULL, 0));
+    tollgate_bloom_filter *filter = nullptr;
+    tollgate_windowed_rate *rate = nullptr;
+    tollgate_token_bucket *bucket = nullptr;
+    tollgate_gcra *gcra = nullptr;
+    CHECK(path != nullptr);
+    SUCCEEDS(tollgate_bloom_filter_new_with_clock_kind(9, MINUTE, 0.1, 0, nullptr, nullptr, real, &filter, nullptr, 0));
     tollgate_bloom_filter_free(filter);
-    CHECK(tollgate_bloom_filter_restore_with_clock_kind(9, MINUTE, 0.1, 0, NULL, NULL, real, NULL, 0, &filter, NULL,
-                                                        0) == TOLLGATE_STATUS_DAMAGED);
-    SUCCEEDS(tollgate_bloom_filter_restore_file_with_clock_kind(9, MINUTE, 0.1, 0, NULL, NULL, real, path, strlen(path),
-                                                                &filter, NULL, 0));
+    CHECK(tollgate_bloom_filter_restore_with_clock_kind(9, MINUTE, 0.1, 0, nullptr, nullptr, real, nullptr, 0,
+                                                        &filter, nullptr, 0) == TOLLGATE_STATUS_DAMAGED);
+    SUCCEEDS(tollgate_bloom_filter_restore_file_with_clock_kind(9, MINUTE, 0.1, 0, nullptr, nullptr, real, path,
+                                                                strlen(path), &filter, nullptr, 0));
     tollgate_bloom_filter_free(filter);
-    SUCCEEDS(tollgate_windowed_rate_new_with_clock_kind(TOLLGATE_POLICY_GRID, 2, 1000, real, &rate, NULL, 0));
+    SUCCEEDS(tollgate_windowed_rate_new_with_clock_kind(TOLLGATE_POLICY_GRID, 2, 1000, real, &rate, nullptr, 0));
     tollgate_windowed_rate_free(rate);
-    SUCCEEDS(tollgate_token_bucket_new_with_clock_kind(1.0, 1.0, 0, real, &bucket, NULL, 0));
+    SUCCEEDS(tollgate_token_bucket_new_with_clock_kind(1.0, 1.0, 0, real, &bucket, nullptr, 0));
     tollgate_token_bucket_free(bucket);
-    SUCCEEDS(tollgate_gcra_new_with_clock_kind(1.0, 1.0, 0, real, &gcra, NULL, 0));
+    SUCCEEDS(tollgate_gcra_new_with_clock_kind(1.0, 1.0, 0, real, &gcra, nullptr, 0));
     tollgate_gcra_free(gcra);
 }
 
 static void limiter_restarts(const tollgate_key_limiter_config *config, const tollgate_key_limiter *limiter) {
     const char *path = getenv("TOLLGATE_SMOKE_FILE");
-    tollgate_key_limiter *again = NULL;
+    tollgate_key_limiter *again = nullptr;
     tollgate_restored restored;
     size_t length;
-    CHECK(path != NULL);
+    CHECK(path != nullptr);
     tollgate_snapshot *snapshot = tollgate_key_limiter_snapshot_new(limiter);
     const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
     SUCCEEDS(tollgate_key_limiter_restore(config, bytes, length, &again, text, sizeof text));
@@ -357,9 +357,9 @@ static void own_limits(const tollgate_key_limiter *limiter, tollgate_key tenant_
 }
 
 /* One tenant fills the memory. Later, another tenant's call cleans up. */
-static void a_key_limiter(void) {
+static void a_key_limiter() {
     const tollgate_key tenant = tollgate_bytes(keys, 100);
-    tollgate_key_limiter *limiter = NULL;
+    tollgate_key_limiter *limiter = nullptr;
     uint64_t now = 0;
     tollgate_key_limiter_config *config = tollgate_key_limiter_config_new();
     SUCCEEDS(tollgate_key_limiter_config_set_key_limit(config, 1000000));
@@ -370,7 +370,7 @@ static void a_key_limiter(void) {
     SUCCEEDS(tollgate_key_limiter_config_set_clock(config, read_clock, &now));
     SUCCEEDS(tollgate_key_limiter_config_set_clock_kind(config, TOLLGATE_CLOCK_KIND_EVENT_TIME, text, sizeof text));
     SUCCEEDS(tollgate_key_limiter_new(config, &limiter, text, sizeof text));
-    tollgate_verdict verdict = {0};
+    tollgate_verdict verdict = {};
     for (uint64_t key = 0; verdict.reason == TOLLGATE_VERDICT_REASON_ACTIVE; key++) {
         /* The first key is active, so the second one is left to the slow path within this call. */
         const tollgate_key batch[] = {tollgate_integer(0), tollgate_integer(key)};
@@ -391,7 +391,7 @@ static void a_key_limiter(void) {
 }
 
 static void a_rate(tollgate_policy policy) {
-    tollgate_windowed_rate *rate = NULL;
+    tollgate_windowed_rate *rate = nullptr;
     SUCCEEDS(tollgate_windowed_rate_new(policy, 1000, 1000, &rate, text, sizeof text));
     for (uint64_t second = 0; second < 1100; second++) {
         tollgate_windowed_rate_record(rate, 10, second * 1000);
@@ -402,23 +402,23 @@ static void a_rate(tollgate_policy policy) {
     tollgate_windowed_rate_free(rate);
 }
 
-static void buckets(void) {
-    tollgate_token_bucket *bucket = NULL;
+static void buckets() {
+    tollgate_token_bucket *bucket = nullptr;
     SUCCEEDS(tollgate_token_bucket_new(1.0, 1.0, 0, &bucket, text, sizeof text));
     CHECK(tollgate_token_bucket_charge(bucket, 2.0, 0) > 0);
     CHECK(tollgate_token_bucket_charge_strict(bucket, 1.0, 0) > 0);
     CHECK(tollgate_token_bucket_tokens(bucket, 0) < 0);
     tollgate_token_bucket_free(bucket);
 
-    tollgate_gcra *gcra = NULL;
+    tollgate_gcra *gcra = nullptr;
     SUCCEEDS(tollgate_gcra_new(1.0, 1.0, 0, &gcra, text, sizeof text));
     CHECK(tollgate_gcra_charge(gcra, 0) == 0);
     CHECK(tollgate_gcra_tokens(gcra, 0) < 1);
     tollgate_gcra_free(gcra);
 }
 
-static void estimators(void) {
-    tollgate_dispatch_estimator *estimator = NULL;
+static void estimators() {
+    tollgate_dispatch_estimator *estimator = nullptr;
     SUCCEEDS(tollgate_dispatch_estimator_new(true, &estimator));
     tollgate_dispatch_estimator_free(estimator);
     SUCCEEDS(tollgate_dispatch_estimator_starting_at(true, 2.5, &estimator, text, sizeof text));
@@ -426,7 +426,7 @@ static void estimators(void) {
     CHECK(tollgate_dispatch_estimator_average(estimator) > 2.5);
     CHECK(tollgate_dispatch_estimator_is_precise(estimator));
     CHECK(tollgate_dispatch_estimator_entries_to_read(estimator, 100, 100) > 0);
-    SUCCEEDS(tollgate_dispatch_estimator_to_json(estimator, text, sizeof text, NULL));
+    SUCCEEDS(tollgate_dispatch_estimator_to_json(estimator, text, sizeof text, nullptr));
     tollgate_dispatch_estimator_free(estimator);
 }
 
@@ -448,14 +448,14 @@ static void *call_everything(void *unused) {
     return unused;
 }
 
-int main(void) {
+int main() {
     const size_t least = (size_t)PTHREAD_STACK_MIN;
     pthread_attr_t attributes;
     pthread_t thread;
     CHECK(pthread_attr_init(&attributes) == 0);
     CHECK(pthread_attr_setstacksize(&attributes, least > 16384 ? least : 16384) == 0);
-    CHECK(pthread_create(&thread, &attributes, call_everything, NULL) == 0);
-    CHECK(pthread_join(thread, NULL) == 0);
+    CHECK(pthread_create(&thread, &attributes, call_everything, nullptr) == 0);
+    CHECK(pthread_join(thread, nullptr) == 0);
     printf("stack: %d checks\n", checks);
     return 0;
 }

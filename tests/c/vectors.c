@@ -21,7 +21,7 @@ static void fail(const char *what, double measured) {
 
 static const cJSON *member(const cJSON *object, const char *field) {
     const cJSON *found = cJSON_GetObjectItemCaseSensitive(object, field);
-    if (found == NULL) {
+    if (found == nullptr) {
         fail(field, NAN);
     }
     return found;
@@ -72,11 +72,12 @@ static void made(tollgate_status status) {
 
 static void windowed_rate(const cJSON *one) {
     const cJSON *step;
-    tollgate_windowed_rate *rate = NULL;
+    tollgate_windowed_rate *rate = nullptr;
     uint32_t policy = says(one, "policy", "grid")      ? TOLLGATE_POLICY_GRID
                       : says(one, "policy", "overlap") ? TOLLGATE_POLICY_OVERLAP
                                                        : TOLLGATE_POLICY_SLIDING;
-    made(tollgate_windowed_rate_new(policy, (uint32_t)whole(one, "samples"), whole(one, "sample_ms"), &rate, NULL, 0));
+    made(tollgate_windowed_rate_new(policy, (uint32_t)whole(one, "samples"), whole(one, "sample_ms"), &rate, nullptr,
+        0));
     EACH_STEP(step, one) {
         uint64_t at = whole(step, "at");
         if (cJSON_HasObjectItem(step, "record")) {
@@ -91,9 +92,9 @@ static void windowed_rate(const cJSON *one) {
 
 static void token_bucket(const cJSON *one) {
     const cJSON *step;
-    tollgate_token_bucket *bucket = NULL;
+    tollgate_token_bucket *bucket = nullptr;
     made(tollgate_token_bucket_new(number(one, "per_second"), number(one, "capacity"), whole(one, "first_ms"), &bucket,
-                                   NULL, 0));
+                                   nullptr, 0));
     EACH_STEP(step, one) {
         uint64_t at = whole(step, "at");
         is(step, "wait_ms",
@@ -107,8 +108,9 @@ static void token_bucket(const cJSON *one) {
 
 static void gcra(const cJSON *one) {
     const cJSON *step;
-    tollgate_gcra *bucket = NULL;
-    made(tollgate_gcra_new(number(one, "per_hour"), number(one, "capacity"), whole(one, "first_ms"), &bucket, NULL, 0));
+    tollgate_gcra *bucket = nullptr;
+    made(tollgate_gcra_new(number(one, "per_hour"), number(one, "capacity"), whole(one, "first_ms"), &bucket, nullptr,
+        0));
     EACH_STEP(step, one) {
         uint64_t at = whole(step, "at");
         is(step, "wait_ms", tollgate_gcra_charge(bucket, at));
@@ -120,15 +122,16 @@ static void gcra(const cJSON *one) {
 static void limiter(const cJSON *one) {
     static const char *const decisions[] = {"known", "admitted", "throttled"};
     const cJSON *step;
-    tollgate_engine *engine = NULL;
-    tollgate_principal *alice = NULL;
+    tollgate_engine *engine = nullptr;
+    tollgate_principal *alice = nullptr;
     tollgate_config *config = tollgate_config_new();
     made(tollgate_config_set_window_ms(config, whole(one, "window_ms")));
     made(tollgate_config_set_layers(config, (uint32_t)whole(one, "layers")));
-    made(tollgate_config_set_default_quota(config, number(one, "per_hour"), number(one, "burst"), NULL, 0));
+    made(tollgate_config_set_default_quota(config, number(one, "per_hour"), number(one, "burst"), nullptr, 0));
     made(tollgate_config_set_limiter(
-        config, says(one, "limiter", "windowed") ? TOLLGATE_LIMITER_WINDOWED : TOLLGATE_LIMITER_TOKEN_BUCKET, NULL, 0));
-    made(tollgate_engine_new(config, &engine, NULL, 0));
+        config, says(one, "limiter", "windowed") ? TOLLGATE_LIMITER_WINDOWED : TOLLGATE_LIMITER_TOKEN_BUCKET, nullptr,
+        0));
+    made(tollgate_engine_new(config, &engine, nullptr, 0));
     tollgate_config_free(config);
     made(tollgate_intern(engine, "alice", 5, whole(member(one, "steps")->child, "at"), &alice));
     EACH_STEP(step, one) {
@@ -145,11 +148,11 @@ static void limiter(const cJSON *one) {
 
 static void dispatch_estimator(const cJSON *one) {
     const cJSON *step;
-    tollgate_dispatch_estimator *estimator = NULL;
+    tollgate_dispatch_estimator *estimator = nullptr;
     bool precise = cJSON_IsTrue(member(one, "precise"));
     made(cJSON_IsNull(member(one, "starting_at"))
              ? tollgate_dispatch_estimator_new(precise, &estimator)
-             : tollgate_dispatch_estimator_starting_at(precise, number(one, "starting_at"), &estimator, NULL, 0));
+             : tollgate_dispatch_estimator_starting_at(precise, number(one, "starting_at"), &estimator, nullptr, 0));
     EACH_STEP(step, one) {
         tollgate_dispatch_estimator_record_push(estimator, whole(step, "messages"), whole(step, "entries"));
         double average = tollgate_dispatch_estimator_average(estimator);
@@ -174,12 +177,12 @@ static cJSON *parsed(const char *folder, const char *file) {
         fail("path", NAN);
     }
     FILE *in = fopen(text, "rb");
-    if (in != NULL) {
+    if (in != nullptr) {
         length = fread(text, 1, room, in);
         fclose(in);
     }
-    cJSON *json = length < room ? cJSON_ParseWithLength(text, length) : NULL;
-    if (json == NULL) {
+    cJSON *json = length < room ? cJSON_ParseWithLength(text, length) : nullptr;
+    if (json == nullptr) {
         fail("length", (double)length);
     }
     return json;

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define HOUR 3600000u
+constexpr unsigned HOUR = 3600000;
 
 extern int checks;
 
@@ -31,25 +31,25 @@ static inline tollgate_kind kind(uint64_t decision) {
 
 /* Engines from this function answer alike, because they have the same seed. */
 static inline tollgate_engine *twin(bool is_monotonic, double per_hour) {
-    tollgate_engine *engine = NULL;
+    tollgate_engine *engine = nullptr;
     tollgate_config *config = tollgate_config_new();
     tollgate_config_set_seed(config, 42);
-    tollgate_config_set_default_quota(config, per_hour, 1.0, NULL, 0);
+    tollgate_config_set_default_quota(config, per_hour, 1.0, nullptr, 0);
     tollgate_config_set_monotonic_clock(config, is_monotonic);
-    tollgate_engine_new(config, &engine, NULL, 0);
+    tollgate_engine_new(config, &engine, nullptr, 0);
     tollgate_config_free(config);
     return engine;
 }
 
 /* One for each file. Each returns 1 as soon as a check fails. */
-int test_settings(void);
-int test_decisions(void);
-int test_principals(void);
-int test_snapshots(void);
-int test_clocks(void);
-int test_many_keys(void);
-int test_rates(void);
-int test_filter(void);
-int test_limiter(void);
+int test_settings();
+int test_decisions();
+int test_principals();
+int test_snapshots();
+int test_clocks();
+int test_many_keys();
+int test_rates();
+int test_filter();
+int test_limiter();
 
 #endif

@@ -3,14 +3,14 @@
 
 /* One call passes nanoseconds. One is years ahead, which counts as a pause. Then the clock is right
  * again, and the engine follows it. */
-static int wrong_times(void) {
+static int wrong_times() {
     const uint64_t now = 1800000000000u, day = 24 * HOUR;
-    tollgate_engine *engine = NULL;
+    tollgate_engine *engine = nullptr;
     tollgate_config *config = tollgate_config_new();
-    CHECK(tollgate_config_set_default_quota(config, 1.0, 0.0, NULL, 0) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_config_set_default_quota(config, 1.0, 0.0, nullptr, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == TOLLGATE_STATUS_OK);
     tollgate_config_free(config);
-    tollgate_principal *alice = NULL;
+    tollgate_principal *alice = nullptr;
     tollgate_totals totals;
     CHECK(tollgate_intern(engine, NAME("alice"), now, &alice) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 1, now)) == TOLLGATE_KIND_ADMITTED);
@@ -31,14 +31,14 @@ static int wrong_times(void) {
 }
 
 /* A board without a battery starts in 1970. The step to the right date counts as a pause. */
-static int a_late_clock(void) {
+static int a_late_clock() {
     const uint64_t now = 1800000000000u;
-    tollgate_engine *engine = NULL;
+    tollgate_engine *engine = nullptr;
     tollgate_config *config = tollgate_config_new();
-    CHECK(tollgate_config_set_default_quota(config, 1.0, 0.0, NULL, 0) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_config_set_default_quota(config, 1.0, 0.0, nullptr, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == TOLLGATE_STATUS_OK);
     tollgate_config_free(config);
-    tollgate_principal *alice = NULL;
+    tollgate_principal *alice = nullptr;
     CHECK(tollgate_intern(engine, NAME("alice"), 5000, &alice) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 1, 5000)) == TOLLGATE_KIND_ADMITTED);
     CHECK(kind(tollgate_track(engine, alice, 2, now)) == TOLLGATE_KIND_ADMITTED);
@@ -52,7 +52,7 @@ static int a_late_clock(void) {
 
 /* Calls come with rising times, but a day late. Only an engine without the promise follows them. */
 static int a_monotonic_clock(bool is_monotonic) {
-    tollgate_principal *alice = NULL;
+    tollgate_principal *alice = nullptr;
     tollgate_engine *engine = twin(is_monotonic, 1.0);
     CHECK(tollgate_intern(engine, NAME("alice"), 48 * HOUR, &alice) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 0, 48 * HOUR)) == TOLLGATE_KIND_ADMITTED);
@@ -61,7 +61,7 @@ static int a_monotonic_clock(bool is_monotonic) {
         admitted += kind(tollgate_track(engine, alice, minute, 24 * HOUR + minute * 60000)) == TOLLGATE_KIND_ADMITTED;
     }
     CHECK((admitted == 0) == is_monotonic);
-    CHECK(tollgate_config_set_monotonic_clock(NULL, is_monotonic) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_config_set_monotonic_clock(nullptr, is_monotonic) == TOLLGATE_STATUS_NULL_POINTER);
     tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     return 0;
@@ -73,14 +73,14 @@ static int a_time_out_of_range_is_an_error(uint64_t bad) {
     uint64_t keys[2] = {1, 2}, wait_ms;
     tollgate_stats stats;
     tollgate_totals totals;
-    tollgate_principal *alice = NULL;
+    tollgate_principal *alice = nullptr;
     tollgate_engine *engine = twin(true, 2.0);
-    CHECK(tollgate_intern(engine, NAME("alice"), bad, &alice) == out_of_range && alice == NULL);
+    CHECK(tollgate_intern(engine, NAME("alice"), bad, &alice) == out_of_range && alice == nullptr);
     CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 1, 0)) == TOLLGATE_KIND_ADMITTED);
 
     CHECK(kind(tollgate_track(engine, alice, 2, bad)) == TOLLGATE_KIND_THROTTLED);
-    CHECK(tollgate_refusal(engine, alice, NULL, 2, bad) == TOLLGATE_REASON_TIME);
+    CHECK(tollgate_refusal(engine, alice, nullptr, 2, bad) == TOLLGATE_REASON_TIME);
     CHECK(!tollgate_contains(engine, alice, 1, bad));
     CHECK(kind(tollgate_touch(engine, alice, 1, bad)) == TOLLGATE_KIND_NEW);
     CHECK(kind(tollgate_remember(engine, alice, 2, bad)) == TOLLGATE_KIND_THROTTLED);
@@ -119,44 +119,44 @@ static int the_kind_arrives(tollgate_clock_kind clock_kind) {
     const char *path = getenv("TOLLGATE_SMOKE_FILE");
     uint64_t now = 48 * HOUR;
     size_t length = 0;
-    tollgate_engine *engine = NULL;
-    tollgate_principal *alice = NULL;
-    tollgate_key_limiter *limiters[2] = {NULL};
-    tollgate_bloom_filter *filters[3] = {NULL};
-    tollgate_gcra *gcra = NULL;
-    tollgate_token_bucket *bucket = NULL;
-    tollgate_windowed_rate *rate = NULL;
+    tollgate_engine *engine = nullptr;
+    tollgate_principal *alice = nullptr;
+    tollgate_key_limiter *limiters[2] = {nullptr};
+    tollgate_bloom_filter *filters[3] = {nullptr};
+    tollgate_gcra *gcra = nullptr;
+    tollgate_token_bucket *bucket = nullptr;
+    tollgate_windowed_rate *rate = nullptr;
 
     tollgate_config *config = tollgate_config_new();
-    CHECK(tollgate_config_set_clock_kind(config, clock_kind, NULL, 0) == ok);
-    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == ok);
+    CHECK(tollgate_config_set_clock_kind(config, clock_kind, nullptr, 0) == ok);
+    CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == ok);
     CHECK(tollgate_intern(engine, NAME("alice"), now, &alice) == ok);
     CHECK(kind(tollgate_track(engine, alice, 1, now)) == TOLLGATE_KIND_ADMITTED);
 
     tollgate_key_limiter_config *limits = tollgate_key_limiter_config_new();
     CHECK(tollgate_key_limiter_config_set_key_limit(limits, 1) == ok);
     CHECK(tollgate_key_limiter_config_set_max_tenants(limits, 1) == ok);
-    CHECK(tollgate_key_limiter_config_set_clock_kind(limits, clock_kind, NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_config_set_clock_kind(limits, clock_kind, nullptr, 0) == ok);
     CHECK(tollgate_key_limiter_config_set_clock(limits, read_clock, &now) == ok);
-    CHECK(tollgate_key_limiter_new(limits, &limiters[0], NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_new(limits, &limiters[0], nullptr, 0) == ok);
     CHECK(tollgate_key_limiter_check(limiters[0], key, key).allowed);
-    CHECK(tollgate_key_limiter_save(limiters[0], path, strlen(path), NULL, 0) == ok);
-    CHECK(tollgate_key_limiter_restore_file(limits, path, strlen(path), &limiters[1], NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_save(limiters[0], path, strlen(path), nullptr, 0) == ok);
+    CHECK(tollgate_key_limiter_restore_file(limits, path, strlen(path), &limiters[1], nullptr, 0) == ok);
 
-    CHECK(tollgate_bloom_filter_new_with_clock_kind(100, HOUR, 1e-6, 0, read_clock, &now, clock_kind, &filters[0], NULL,
-                                                    0) == ok);
+    CHECK(tollgate_bloom_filter_new_with_clock_kind(100, HOUR, 1e-6, 0, read_clock, &now, clock_kind, &filters[0],
+                                                    nullptr, 0) == ok);
     CHECK(tollgate_bloom_filter_insert(filters[0], key));
     tollgate_snapshot *snapshot = tollgate_bloom_filter_snapshot_new(filters[0]);
     const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
-    CHECK(tollgate_snapshot_write(snapshot, path, strlen(path), NULL, 0) == ok);
+    CHECK(tollgate_snapshot_write(snapshot, path, strlen(path), nullptr, 0) == ok);
     CHECK(tollgate_bloom_filter_restore_with_clock_kind(100, HOUR, 1e-6, 0, read_clock, &now, clock_kind, bytes, length,
-                                                        &filters[1], NULL, 0) == ok);
+                                                        &filters[1], nullptr, 0) == ok);
     CHECK(tollgate_bloom_filter_restore_file_with_clock_kind(100, HOUR, 1e-6, 0, read_clock, &now, clock_kind, path,
-                                                             strlen(path), &filters[2], NULL, 0) == ok);
+                                                             strlen(path), &filters[2], nullptr, 0) == ok);
 
-    CHECK(tollgate_gcra_new_with_clock_kind(1, 1, now, clock_kind, &gcra, NULL, 0) == ok);
-    CHECK(tollgate_token_bucket_new_with_clock_kind(1, 1, now, clock_kind, &bucket, NULL, 0) == ok);
-    CHECK(tollgate_windowed_rate_new_with_clock_kind(TOLLGATE_POLICY_SLIDING, 2, 1000, clock_kind, &rate, NULL, 0) ==
+    CHECK(tollgate_gcra_new_with_clock_kind(1, 1, now, clock_kind, &gcra, nullptr, 0) == ok);
+    CHECK(tollgate_token_bucket_new_with_clock_kind(1, 1, now, clock_kind, &bucket, nullptr, 0) == ok);
+    CHECK(tollgate_windowed_rate_new_with_clock_kind(TOLLGATE_POLICY_SLIDING, 2, 1000, clock_kind, &rate, nullptr, 0) ==
           ok);
     CHECK(tollgate_gcra_charge(gcra, now) == 0 && tollgate_token_bucket_charge(bucket, 1, now) == 0);
     tollgate_windowed_rate_record(rate, 100, now);
@@ -195,37 +195,37 @@ static int the_kind_arrives(tollgate_clock_kind clock_kind) {
     return 0;
 }
 
-static int there_is_no_third_kind(void) {
+static int there_is_no_third_kind() {
     const tollgate_status range = TOLLGATE_STATUS_OUT_OF_RANGE;
     char error[160] = "";
-    tollgate_gcra *gcra = NULL;
-    tollgate_bloom_filter *filter = NULL;
+    tollgate_gcra *gcra = nullptr;
+    tollgate_bloom_filter *filter = nullptr;
     tollgate_config *config = tollgate_config_new();
     CHECK(tollgate_config_set_clock_kind(config, 2, error, sizeof error) == range);
     CHECK(strcmp(error, "clock_kind = 2: must be 0 (real) or 1 (event time)") == 0);
-    CHECK(tollgate_key_limiter_config_set_clock_kind(NULL, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_gcra_new_with_clock_kind(1, 1, 0, 2, &gcra, NULL, 0) == range);
-    CHECK(tollgate_bloom_filter_restore_with_clock_kind(1, HOUR, 0.1, 0, NULL, NULL, 2, NULL, 0, &filter, NULL, 0) ==
-          range);
-    CHECK(gcra == NULL && filter == NULL);
+    CHECK(tollgate_key_limiter_config_set_clock_kind(nullptr, 0, nullptr, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_gcra_new_with_clock_kind(1, 1, 0, 2, &gcra, nullptr, 0) == range);
+    CHECK(tollgate_bloom_filter_restore_with_clock_kind(1, HOUR, 0.1, 0, nullptr, nullptr, 2, nullptr, 0, &filter,
+          nullptr, 0) == range);
+    CHECK(gcra == nullptr && filter == nullptr);
     tollgate_config_free(config);
     return 0;
 }
 
 /* A real clock shows a date 300 days ahead for one call. Each minute brings a key, under a quota of
  * 100 an hour. The service restarts after a day. */
-static int one_reading_does_not_lock_a_limiter(void) {
+static int one_reading_does_not_lock_a_limiter() {
     const tollgate_status ok = TOLLGATE_STATUS_OK;
     const uint64_t start = 1800000000000u, minutes_a_day = 1440;
     const char *path = getenv("TOLLGATE_SMOKE_FILE");
     uint64_t now = start;
-    tollgate_key_limiter *limiter = NULL;
+    tollgate_key_limiter *limiter = nullptr;
     tollgate_key_limiter_config *config = tollgate_key_limiter_config_new();
-    CHECK(tollgate_key_limiter_config_set_quota(config, 100, 1, NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_config_set_quota(config, 100, 1, nullptr, 0) == ok);
     CHECK(tollgate_key_limiter_config_set_max_tenants(config, 10) == ok);
     CHECK(tollgate_key_limiter_config_set_clock(config, read_clock, &now) == ok);
-    CHECK(tollgate_key_limiter_config_set_clock_kind(config, TOLLGATE_CLOCK_KIND_REAL, NULL, 0) == ok);
-    CHECK(tollgate_key_limiter_new(config, &limiter, NULL, 0) == ok);
+    CHECK(tollgate_key_limiter_config_set_clock_kind(config, TOLLGATE_CLOCK_KIND_REAL, nullptr, 0) == ok);
+    CHECK(tollgate_key_limiter_new(config, &limiter, nullptr, 0) == ok);
     CHECK(tollgate_key_limiter_check(limiter, tollgate_text("other"), tollgate_integer(0)).allowed);
     now = start + 300 * minutes_a_day * 60000;
     CHECK(tollgate_key_limiter_check(limiter, tollgate_text("other"), tollgate_integer(0)).allowed);
@@ -233,9 +233,9 @@ static int one_reading_does_not_lock_a_limiter(void) {
     for (uint64_t minute = 0; minute < 2 * minutes_a_day; minute++) {
         now = start + minute * 60000;
         if (minute == minutes_a_day) {
-            CHECK(tollgate_key_limiter_save(limiter, path, strlen(path), NULL, 0) == ok);
+            CHECK(tollgate_key_limiter_save(limiter, path, strlen(path), nullptr, 0) == ok);
             tollgate_key_limiter_free(limiter);
-            CHECK(tollgate_key_limiter_restore_file(config, path, strlen(path), &limiter, NULL, 0) == ok);
+            CHECK(tollgate_key_limiter_restore_file(config, path, strlen(path), &limiter, nullptr, 0) == ok);
         }
         refused += !tollgate_key_limiter_check(limiter, tollgate_text("acme"), tollgate_integer(minute)).allowed;
     }
@@ -245,11 +245,12 @@ static int one_reading_does_not_lock_a_limiter(void) {
     return 0;
 }
 
-static int a_key_from_before_the_first_time_stays_for_a_window(void) {
+static int a_key_from_before_the_first_time_stays_for_a_window() {
     const uint64_t first = 1800000000000u;
     uint64_t now = UINT64_MAX;
-    tollgate_bloom_filter *filter = NULL;
-    CHECK(tollgate_bloom_filter_new_with(100, HOUR, 1e-6, 0, read_clock, &now, &filter, NULL, 0) == TOLLGATE_STATUS_OK);
+    tollgate_bloom_filter *filter = nullptr;
+    CHECK(tollgate_bloom_filter_new_with(100, HOUR, 1e-6, 0, read_clock, &now, &filter, nullptr,
+        0) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_bloom_filter_insert(filter, tollgate_integer(1)));
     now = first;
     CHECK(tollgate_bloom_filter_insert(filter, tollgate_integer(2)));
@@ -261,7 +262,7 @@ static int a_key_from_before_the_first_time_stays_for_a_window(void) {
     return 0;
 }
 
-int test_clocks(void) {
+int test_clocks() {
     return a_time_out_of_range_is_an_error(TOLLGATE_MAX_TIME_MS + 1) || a_time_out_of_range_is_an_error((uint64_t)-5) ||
            wrong_times() || a_late_clock() || a_monotonic_clock(true) || a_monotonic_clock(false) ||
            the_kind_arrives(TOLLGATE_CLOCK_KIND_REAL) || the_kind_arrives(TOLLGATE_CLOCK_KIND_EVENT_TIME) ||

@@ -2,7 +2,7 @@
 #include "check.h"
 
 static int decisions(tollgate_engine *engine) {
-    tollgate_principal *bob = NULL, *again = NULL;
+    tollgate_principal *bob = nullptr, *again = nullptr;
     CHECK(tollgate_intern(engine, NAME("bob"), 1000, &bob) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_intern(engine, NAME("bob"), 1000, &again) == TOLLGATE_STATUS_OK);
 
@@ -30,7 +30,7 @@ static int decisions(tollgate_engine *engine) {
      * unlimited and back to the default. */
     char error[160] = "";
     CHECK(tollgate_set_quota(engine, NAME("bob"), 0.0, 0.0, 1000, error, sizeof error) == TOLLGATE_STATUS_OUT_OF_RANGE);
-    CHECK(strstr(error, "= 0: must be ") != NULL);
+    CHECK(strstr(error, "= 0: must be ") != nullptr);
     CHECK(tollgate_set_quota(engine, NAME("bob"), 1.0, 0.0, 1000, error, sizeof error) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, bob, 8, 1000)) == TOLLGATE_KIND_ADMITTED);
     CHECK(kind(tollgate_track(engine, bob, 9, 1000)) == TOLLGATE_KIND_THROTTLED);
@@ -39,7 +39,7 @@ static int decisions(tollgate_engine *engine) {
     CHECK(stats.throttled == 1);
     CHECK(tollgate_set_unlimited(engine, NAME("bob"), 1000) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, bob, 9, 1000)) == TOLLGATE_KIND_ADMITTED);
-    CHECK(tollgate_set_default_quota(engine, 1.0, 0.0, 1000, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_set_default_quota(engine, 1.0, 0.0, 1000, nullptr, 0) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, bob, 10, 1000)) == TOLLGATE_KIND_ADMITTED);
     CHECK(tollgate_clear_quota(engine, NAME("bob"), 1000) == TOLLGATE_STATUS_OK);
     /* The last quota was used up, so the next one starts without tokens. */
@@ -65,13 +65,13 @@ static int decisions(tollgate_engine *engine) {
 }
 
 /* Ten at once: one source takes them all, and the next still gets some. */
-static int sources(void) {
-    tollgate_engine *engine = NULL;
+static int sources() {
+    tollgate_engine *engine = nullptr;
     tollgate_config *config = tollgate_config_new();
-    CHECK(tollgate_config_set_default_quota(config, 10.0, 1.0, NULL, 0) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_config_set_default_quota(config, 10.0, 1.0, nullptr, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == TOLLGATE_STATUS_OK);
     tollgate_config_free(config);
-    tollgate_principal *gina = NULL;
+    tollgate_principal *gina = nullptr;
     CHECK(tollgate_intern(engine, NAME("gina"), 0, &gina) == TOLLGATE_STATUS_OK);
     for (uint64_t pid = 0; pid < 20; pid++) {
         tollgate_kind expected = pid < 10 ? TOLLGATE_KIND_ADMITTED : TOLLGATE_KIND_THROTTLED;
@@ -82,7 +82,7 @@ static int sources(void) {
 
     tollgate_source listed[3] = {{0, 0}, {0, 0}, {0, 0}};
     size_t count = 77;
-    CHECK(tollgate_list_sources(engine, gina, 0, NULL, 0, &count) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_list_sources(engine, gina, 0, nullptr, 0, &count) == TOLLGATE_STATUS_OK);
     CHECK(count == 2);
     CHECK(tollgate_list_sources(engine, gina, 0, listed, 1, &count) == TOLLGATE_STATUS_OK);
     CHECK(count == 2 && listed[0].source == UINT64_MAX && listed[1].new_pids == 0);
@@ -92,64 +92,64 @@ static int sources(void) {
     CHECK(count == 2 && listed[2].new_pids == 0);
 
     count = 77;
-    CHECK(tollgate_list_sources(engine, NULL, 0, listed, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_list_sources(NULL, gina, 0, listed, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_list_sources(engine, gina, 0, NULL, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_list_sources(engine, gina, 0, listed, 3, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_list_sources(engine, nullptr, 0, listed, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_list_sources(nullptr, gina, 0, listed, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_list_sources(engine, gina, 0, nullptr, 3, &count) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_list_sources(engine, gina, 0, listed, 3, nullptr) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(count == 77); /* outputs only on success */
-    CHECK(kind(tollgate_track_from(engine, NULL, 1, 2, 0)) == TOLLGATE_KIND_FAULT);
-    CHECK(kind(tollgate_track_from(NULL, gina, 1, 2, 0)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_track_from(engine, nullptr, 1, 2, 0)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_track_from(nullptr, gina, 1, 2, 0)) == TOLLGATE_KIND_FAULT);
     tollgate_principal_free(gina);
     tollgate_engine_free(engine);
     return 0;
 }
 
 static int nulls(tollgate_engine *engine) {
-    tollgate_principal *id = NULL;
+    tollgate_principal *id = nullptr;
     tollgate_stats stats;
-    CHECK(tollgate_sweep(NULL, 1) == 0);
-    CHECK(tollgate_intern(NULL, NAME("x"), 0, &id) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_intern(engine, NULL, 3, 0, &id) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_intern(engine, NAME("x"), 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_sweep(nullptr, 1) == 0);
+    CHECK(tollgate_intern(nullptr, NAME("x"), 0, &id) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_intern(engine, nullptr, 3, 0, &id) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_intern(engine, NAME("x"), 0, nullptr) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_intern(engine, "\xff", 1, 0, &id) == TOLLGATE_STATUS_NOT_UTF8);
-    CHECK(id == NULL); /* outputs only on success */
-    CHECK(tollgate_intern(engine, NULL, 0, 0, &id) == TOLLGATE_STATUS_OK); /* the empty name */
-    CHECK(kind(tollgate_track(NULL, id, 2, 3)) == TOLLGATE_KIND_FAULT);
-    CHECK(kind(tollgate_track(engine, NULL, 2, 3)) == TOLLGATE_KIND_FAULT);
-    CHECK(kind(tollgate_touch(NULL, id, 2, 3)) == TOLLGATE_KIND_FAULT);
-    CHECK(kind(tollgate_touch(engine, NULL, 2, 3)) == TOLLGATE_KIND_FAULT);
-    CHECK(kind(tollgate_remember(NULL, id, 2, 3)) == TOLLGATE_KIND_FAULT);
-    CHECK(kind(tollgate_remember(engine, NULL, 2, 3)) == TOLLGATE_KIND_FAULT);
-    CHECK(!tollgate_contains(NULL, id, 2, 3) && !tollgate_contains(engine, NULL, 2, 3));
-    CHECK(tollgate_forget(engine, NULL, 2, 3).status == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_refusal(engine, NULL, NULL, 2, 3) == TOLLGATE_REASON_NONE);
-    CHECK(tollgate_engine_new(NULL, &engine, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_set_quota(NULL, NAME("x"), 1, 1, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_set_unlimited(NULL, NAME("x"), 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_clear_quota(NULL, NAME("x"), 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_set_default_quota(NULL, 1, 1, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_clear_default_quota(NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_read_stats(NULL, id, 0, &stats) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_read_stats(engine, NULL, 0, &stats) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_read_stats(engine, id, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_read_ignored_sources(engine, NULL) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_read_totals(engine, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_config_set_layers(NULL, 4) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_config_set_default_quota(NULL, 1, 1, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    tollgate_config_free(NULL);
+    CHECK(id == nullptr); /* outputs only on success */
+    CHECK(tollgate_intern(engine, nullptr, 0, 0, &id) == TOLLGATE_STATUS_OK); /* the empty name */
+    CHECK(kind(tollgate_track(nullptr, id, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_track(engine, nullptr, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_touch(nullptr, id, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_touch(engine, nullptr, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_remember(nullptr, id, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(kind(tollgate_remember(engine, nullptr, 2, 3)) == TOLLGATE_KIND_FAULT);
+    CHECK(!tollgate_contains(nullptr, id, 2, 3) && !tollgate_contains(engine, nullptr, 2, 3));
+    CHECK(tollgate_forget(engine, nullptr, 2, 3).status == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_refusal(engine, nullptr, nullptr, 2, 3) == TOLLGATE_REASON_NONE);
+    CHECK(tollgate_engine_new(nullptr, &engine, nullptr, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_set_quota(nullptr, NAME("x"), 1, 1, 0, nullptr, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_set_unlimited(nullptr, NAME("x"), 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_clear_quota(nullptr, NAME("x"), 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_set_default_quota(nullptr, 1, 1, 0, nullptr, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_clear_default_quota(nullptr, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_stats(nullptr, id, 0, &stats) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_stats(engine, nullptr, 0, &stats) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_stats(engine, id, 0, nullptr) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_ignored_sources(engine, nullptr) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_totals(engine, 0, nullptr) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_config_set_layers(nullptr, 4) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_config_set_default_quota(nullptr, 1, 1, nullptr, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    tollgate_config_free(nullptr);
     tollgate_principal_free(id);
-    tollgate_principal_free(NULL);
-    tollgate_engine_free(NULL);
+    tollgate_principal_free(nullptr);
+    tollgate_engine_free(nullptr);
     return 0;
 }
 
-static int key_limits(void) {
-    tollgate_principal *alice = NULL;
+static int key_limits() {
+    tollgate_principal *alice = nullptr;
     uint64_t limit = 77, wait_ms = 0;
-    tollgate_engine *engine = NULL;
+    tollgate_engine *engine = nullptr;
     tollgate_config *config = tollgate_config_new();
     CHECK(tollgate_config_set_default_key_limit(config, 2) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == TOLLGATE_STATUS_OK);
     tollgate_config_free(config);
     CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 1, 0)) == TOLLGATE_KIND_ADMITTED);
@@ -162,7 +162,7 @@ static int key_limits(void) {
     CHECK(kind(tollgate_track(engine, alice, 1, 0)) == TOLLGATE_KIND_KNOWN);
     CHECK(tollgate_set_key_limit(engine, NAME("alice"), TOLLGATE_NO_KEY_LIMIT, 0) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == UINT64_MAX);
-    CHECK(!tollgate_has_own_quota(NULL, alice) && !tollgate_has_own_key_limit(engine, NULL));
+    CHECK(!tollgate_has_own_quota(nullptr, alice) && !tollgate_has_own_key_limit(engine, nullptr));
     CHECK(kind(tollgate_track(engine, alice, 3, 0)) == TOLLGATE_KIND_ADMITTED);
     CHECK(tollgate_has_place(engine, alice) && !tollgate_has_place(engine, nullptr));
     CHECK(tollgate_forget(engine, alice, 3, 0).status == TOLLGATE_STATUS_NO_KEY_LIMIT);
@@ -172,23 +172,23 @@ static int key_limits(void) {
     CHECK(kind(tollgate_track(engine, alice, 4, 0)) == TOLLGATE_KIND_ADMITTED);
     CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == 4);
 
-    CHECK(tollgate_refusal(engine, alice, NULL, 5, 0) == TOLLGATE_REASON_KEY_LIMIT);
+    CHECK(tollgate_refusal(engine, alice, nullptr, 5, 0) == TOLLGATE_REASON_KEY_LIMIT);
     CHECK(tollgate_refusal(engine, alice, &limit, 5, 0) == TOLLGATE_REASON_KEY_LIMIT);
-    CHECK(tollgate_refusal(NULL, alice, NULL, 5, 0) == TOLLGATE_REASON_NONE);
-    CHECK(tollgate_forget(NULL, alice, 4, 0).status == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_refusal(nullptr, alice, nullptr, 5, 0) == TOLLGATE_REASON_NONE);
+    CHECK(tollgate_forget(nullptr, alice, 4, 0).status == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_forget(engine, alice, 4, UINT64_MAX).status == TOLLGATE_STATUS_OUT_OF_RANGE);
     tollgate_removal removal = tollgate_forget(engine, alice, 4, 0);
     CHECK(removal.status == TOLLGATE_STATUS_OK && removal.is_removed);
     removal = tollgate_forget(engine, alice, 4, 0);
     CHECK(removal.status == TOLLGATE_STATUS_OK && !removal.is_removed);
-    CHECK(tollgate_refusal(engine, alice, NULL, 5, 0) == TOLLGATE_REASON_NONE);
+    CHECK(tollgate_refusal(engine, alice, nullptr, 5, 0) == TOLLGATE_REASON_NONE);
     CHECK(tollgate_read_refused_for_memory(engine, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == 0);
 
     CHECK(tollgate_set_key_limit(engine, NAME("\xff"), 1, 0) == TOLLGATE_STATUS_NOT_UTF8);
-    CHECK(tollgate_set_key_limit(NULL, NAME("alice"), 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_clear_key_limit(engine, NULL, 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_set_default_key_limit(NULL, 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_read_key_limit(engine, alice, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_set_key_limit(nullptr, NAME("alice"), 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_clear_key_limit(engine, nullptr, 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_set_default_key_limit(nullptr, 1, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_read_key_limit(engine, alice, nullptr) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_sweep(engine, 3 * HOUR) == 1);
     limit = 77;
     CHECK(tollgate_read_key_limit(engine, alice, &limit) == TOLLGATE_STATUS_OK && limit == 4);
@@ -197,21 +197,21 @@ static int key_limits(void) {
     return 0;
 }
 
-static int keys_of_bytes(void) {
+static int keys_of_bytes() {
     size_t length = 0;
     tollgate_engine *engine = twin(true, 1.0);
-    tollgate_engine *stranger = NULL, *again = NULL;
+    tollgate_engine *stranger = nullptr, *again = nullptr;
     tollgate_config *config = tollgate_config_new();
     const uint64_t key = tollgate_key_of(engine, NAME("a\0\xff"));
     CHECK(key != tollgate_key_of(engine, NAME("a\0\xfe")));
-    CHECK(tollgate_key_of(engine, NULL, 0) == tollgate_key_of(engine, NAME("")));
-    CHECK(tollgate_key_of(engine, NULL, 1) == 0 && tollgate_key_of(NULL, NAME("a")) == 0);
+    CHECK(tollgate_key_of(engine, nullptr, 0) == tollgate_key_of(engine, NAME("")));
+    CHECK(tollgate_key_of(engine, nullptr, 1) == 0 && tollgate_key_of(nullptr, NAME("a")) == 0);
     CHECK(tollgate_key_of(engine, "a", (size_t)-1) == 0);
-    CHECK(tollgate_engine_new(config, &stranger, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &stranger, nullptr, 0) == TOLLGATE_STATUS_OK);
     CHECK(key != tollgate_key_of(stranger, NAME("a\0\xff")));
     tollgate_snapshot *snapshot = tollgate_snapshot_new(engine, 0);
     const uint8_t *bytes = tollgate_snapshot_bytes(snapshot, &length);
-    CHECK(tollgate_engine_restore(config, bytes, length, 0, &again, NULL, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_restore(config, bytes, length, 0, &again, nullptr, nullptr, 0) == TOLLGATE_STATUS_OK);
     CHECK(key == tollgate_key_of(again, NAME("a\0\xff")));
     tollgate_snapshot_free(snapshot);
     tollgate_config_free(config);
@@ -222,8 +222,8 @@ static int keys_of_bytes(void) {
 }
 
 /* Ten keys an hour: after the burst, one comes every six minutes. */
-static int waits(void) {
-    tollgate_principal *alice = NULL;
+static int waits() {
+    tollgate_principal *alice = nullptr;
     uint64_t wait_ms = 77;
     tollgate_engine *engine = twin(true, 10.0);
     CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
@@ -236,8 +236,8 @@ static int waits(void) {
     CHECK(tollgate_wait_ms_from(engine, alice, 7, 0, 0, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms > 0);
     CHECK(kind(tollgate_track_from(engine, alice, 7, 10, wait_ms / 2)) == TOLLGATE_KIND_THROTTLED);
     CHECK(kind(tollgate_track_from(engine, alice, 7, 10, wait_ms)) == TOLLGATE_KIND_ADMITTED);
-    CHECK(tollgate_wait_ms(NULL, alice, 0, 0, &wait_ms) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_wait_ms_from(engine, alice, 7, 0, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_wait_ms(nullptr, alice, 0, 0, &wait_ms) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_wait_ms_from(engine, alice, 7, 0, 0, nullptr) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_sweep(engine, 3 * HOUR) == 1);
     CHECK(tollgate_wait_ms(engine, alice, 0, 3 * HOUR, &wait_ms) == TOLLGATE_STATUS_OK && wait_ms == 0);
     tollgate_principal_free(alice);
@@ -245,16 +245,16 @@ static int waits(void) {
     return 0;
 }
 
-static int a_full_engine(void) {
+static int a_full_engine() {
     const tollgate_status full = TOLLGATE_STATUS_FULL;
     char error[160] = "";
-    tollgate_principal *alice = NULL;
+    tollgate_principal *alice = nullptr;
     uint64_t key = 0, refused = 0;
-    tollgate_engine *engine = NULL;
+    tollgate_engine *engine = nullptr;
     tollgate_config *config = tollgate_config_new();
     CHECK(tollgate_config_set_max_principals(config, 1) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_config_set_max_memory_bytes(config, 1 << 20) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == TOLLGATE_STATUS_OK);
     tollgate_config_free(config);
     /* This name takes nearly half of the memory, so that fewer keys fill the rest. */
     static char name[500000];
@@ -270,17 +270,17 @@ static int a_full_engine(void) {
     while (kind(tollgate_track(engine, alice, key, 0)) == TOLLGATE_KIND_ADMITTED) {
         key++;
     }
-    CHECK(tollgate_refusal(engine, alice, NULL, key, 0) == TOLLGATE_REASON_MEMORY);
+    CHECK(tollgate_refusal(engine, alice, nullptr, key, 0) == TOLLGATE_REASON_MEMORY);
     CHECK(tollgate_read_refused_for_memory(engine, &refused) == TOLLGATE_STATUS_OK && refused == 1);
     tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     return 0;
 }
 
-int test_decisions(void) {
-    tollgate_engine *engine = NULL;
+int test_decisions() {
+    tollgate_engine *engine = nullptr;
     tollgate_config *config = tollgate_config_new();
-    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == TOLLGATE_STATUS_OK);
     tollgate_config_free(config);
     int failed = decisions(engine) || sources() || nulls(engine) || key_limits() || keys_of_bytes() || waits() ||
                  a_full_engine();

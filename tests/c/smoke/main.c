@@ -4,7 +4,7 @@
 
 int checks;
 
-static int versions(void) {
+static int versions() {
     CHECK(tollgate_abi_version() == TOLLGATE_ABI_VERSION);
     CHECK(strcmp(tollgate_version(), TOLLGATE_VERSION) == 0);
     CHECK(strcmp(tollgate_status_text(TOLLGATE_STATUS_OK), "ok") == 0);
@@ -17,7 +17,7 @@ static int versions(void) {
     return 0;
 }
 
-int main(void) {
+int main() {
     if (versions() || test_settings() || test_decisions() || test_principals() || test_snapshots() || test_clocks() ||
         test_many_keys() || test_rates() || test_filter() || test_limiter()) {
         return 1;

@@ -6,8 +6,8 @@ static int many_keys_are_answered_like_single_ones(bool has_source, bool in_plac
     static const size_t counts[] = {0, 1, 63, 64, 65, 127, 128, 129, 1000};
     static uint64_t keys[1001], apart[1001], expected[1000];
     uint64_t *decisions = in_place ? keys : apart;
-    int kinds[256] = {0};
-    tollgate_principal *of_single = NULL, *of_many = NULL;
+    int kinds[256] = {};
+    tollgate_principal *of_single = nullptr, *of_many = nullptr;
     tollgate_engine *single = twin(true, 300.0);
     tollgate_engine *many = twin(true, 300.0);
     CHECK(tollgate_intern(single, NAME("alice"), 0, &of_single) == TOLLGATE_STATUS_OK);
@@ -37,19 +37,19 @@ static int many_keys_are_answered_like_single_ones(bool has_source, bool in_plac
     return 0;
 }
 
-static int many_keys_with_bad_arguments(void) {
+static int many_keys_with_bad_arguments() {
     uint64_t keys[4] = {1, 2, 3, 4}, decisions[2] = {77, 77};
-    tollgate_principal *alice = NULL;
+    tollgate_principal *alice = nullptr;
     tollgate_stats stats;
     tollgate_engine *engine = twin(true, 300.0);
     CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_track_many(engine, alice, NULL, 0, 0, NULL) == TOLLGATE_STATUS_OK);
-    CHECK(tollgate_track_many(engine, alice, keys, 2, 0, NULL) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_track_many(engine, alice, nullptr, 0, 0, nullptr) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_track_many(engine, alice, keys, 2, 0, nullptr) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(tollgate_track_many(engine, alice, keys, (size_t)-1, 0, decisions) == TOLLGATE_STATUS_OUT_OF_RANGE);
     CHECK(decisions[0] == 77);
-    CHECK(tollgate_track_many(engine, alice, NULL, 1, 0, decisions) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_track_many(engine, alice, nullptr, 1, 0, decisions) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(kind(decisions[0]) == TOLLGATE_KIND_FAULT && decisions[1] == 77);
-    CHECK(tollgate_track_many_from(NULL, alice, 7, keys, 2, 0, decisions) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_track_many_from(nullptr, alice, 7, keys, 2, 0, decisions) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(kind(decisions[1]) == TOLLGATE_KIND_FAULT);
     CHECK(tollgate_track_many(engine, alice, keys, 2, 0, keys + 1) == TOLLGATE_STATUS_OUT_OF_RANGE);
     CHECK(tollgate_track_many(engine, alice, keys + 1, 2, 0, keys) == TOLLGATE_STATUS_OUT_OF_RANGE);
@@ -63,14 +63,14 @@ static int many_keys_with_bad_arguments(void) {
     keys[1] = 2;
     CHECK(tollgate_track_many(engine, alice, keys, 2, 3 * HOUR, decisions) == TOLLGATE_STATUS_OK);
     CHECK(kind(decisions[0]) == TOLLGATE_KIND_ADMITTED && kind(decisions[1]) == TOLLGATE_KIND_ADMITTED);
-    CHECK(tollgate_track_many(engine, NULL, keys, 2, 3 * HOUR, decisions) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_track_many(engine, nullptr, keys, 2, 3 * HOUR, decisions) == TOLLGATE_STATUS_NULL_POINTER);
     CHECK(kind(decisions[0]) == TOLLGATE_KIND_FAULT && kind(decisions[1]) == TOLLGATE_KIND_FAULT);
     tollgate_principal_free(alice);
     tollgate_engine_free(engine);
     return 0;
 }
 
-int test_many_keys(void) {
+int test_many_keys() {
     return many_keys_are_answered_like_single_ones(false, false) ||
            many_keys_are_answered_like_single_ones(false, true) ||
            many_keys_are_answered_like_single_ones(true, false) ||

@@ -1,19 +1,19 @@
 /* The settings of an engine, and the sizes that follow from them. */
 #include "check.h"
 
-static int settings(void) {
+static int settings() {
     char error[160];
-    tollgate_engine *engine = NULL;
+    tollgate_engine *engine = nullptr;
     tollgate_config *config = tollgate_config_new();
-    CHECK(config != NULL);
+    CHECK(config != nullptr);
 
     CHECK(tollgate_config_set_window_ms(config, 5) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_engine_new(config, &engine, error, sizeof error) == TOLLGATE_STATUS_OUT_OF_RANGE);
     CHECK(strcmp(error, "window_ms = 5: must be 1000 to 2592000000 (milliseconds)") == 0);
-    CHECK(engine == NULL);
+    CHECK(engine == nullptr);
     CHECK(tollgate_engine_new(config, &engine, error, 10) == TOLLGATE_STATUS_OUT_OF_RANGE);
     CHECK(strcmp(error, "window_ms") == 0);
-    CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OUT_OF_RANGE);
+    CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == TOLLGATE_STATUS_OUT_OF_RANGE);
 
     CHECK(tollgate_config_set_window_ms(config, HOUR) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_config_set_layers(config, 2) == TOLLGATE_STATUS_OK);
@@ -29,13 +29,13 @@ static int settings(void) {
     CHECK(tollgate_config_set_max_memory_bytes(config, 4u << 20) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_config_set_seed(config, 42) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_config_set_default_quota(config, -1.0, 1.0, error, sizeof error) == TOLLGATE_STATUS_OUT_OF_RANGE);
-    CHECK(strstr(error, "= -1: must be ") != NULL);
-    CHECK(tollgate_config_set_default_quota(config, 2.0, 1.0, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(strstr(error, "= -1: must be ") != nullptr);
+    CHECK(tollgate_config_set_default_quota(config, 2.0, 1.0, nullptr, 0) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_engine_new(config, &engine, error, sizeof error) == TOLLGATE_STATUS_OK);
     tollgate_config_free(config);
 
     /* The settings took effect: two an hour, and no wait above 500 ms. */
-    tollgate_principal *alice = NULL;
+    tollgate_principal *alice = nullptr;
     CHECK(tollgate_intern(engine, NAME("alice"), 0, &alice) == TOLLGATE_STATUS_OK);
     CHECK(kind(tollgate_track(engine, alice, 1, 0)) == TOLLGATE_KIND_ADMITTED);
     CHECK(kind(tollgate_track(engine, alice, 2, 0)) == TOLLGATE_KIND_ADMITTED);
@@ -48,40 +48,40 @@ static int settings(void) {
     return 0;
 }
 
-static int sizes(void) {
+static int sizes() {
     char error[160] = "";
     tollgate_filter_size size;
     tollgate_config *config = tollgate_config_new();
-    CHECK(tollgate_config_size(config, 1000, &size, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_config_size(config, 1000, &size, nullptr, 0) == TOLLGATE_STATUS_OK);
     CHECK(size.layer_pids >= 250 && size.layers == 5);
     CHECK(size.layer_bits == 8 * size.layer_bytes && size.bytes == 5 * size.layer_bytes);
     CHECK(size.false_positive_rate > 0 && size.false_positive_rate <= 0.001);
-    CHECK(tollgate_config_size(config, UINT64_MAX, &size, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_config_size(config, UINT64_MAX, &size, nullptr, 0) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_config_set_layers(config, 1) == TOLLGATE_STATUS_OK);
     CHECK(tollgate_config_size(config, 1000, &size, error, sizeof error) == TOLLGATE_STATUS_OUT_OF_RANGE);
     CHECK(strcmp(error, "layers = 1: must be 3 to 64") == 0);
-    CHECK(tollgate_config_size(config, 1000, NULL, NULL, 0) != TOLLGATE_STATUS_OK);
-    CHECK(tollgate_config_size(NULL, 1000, &size, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_config_size(config, 1000, nullptr, nullptr, 0) != TOLLGATE_STATUS_OK);
+    CHECK(tollgate_config_size(nullptr, 1000, &size, nullptr, 0) == TOLLGATE_STATUS_NULL_POINTER);
     tollgate_config_free(config);
     return 0;
 }
 
 /* The limiter is a setting of the whole engine. */
-static int limiters(void) {
+static int limiters() {
     char error[160] = "";
-    tollgate_engine *engine = NULL;
-    tollgate_principal *frank = NULL;
+    tollgate_engine *engine = nullptr;
+    tollgate_principal *frank = nullptr;
     tollgate_config *config = tollgate_config_new();
     CHECK(tollgate_config_set_limiter(config, 2, error, sizeof error) == TOLLGATE_STATUS_OUT_OF_RANGE);
     CHECK(strcmp(error, "limiter = 2: must be 0 (token bucket) or 1 (windowed)") == 0);
-    CHECK(tollgate_config_set_limiter(config, UINT32_MAX, NULL, 0) == TOLLGATE_STATUS_OUT_OF_RANGE);
-    CHECK(tollgate_config_set_limiter(NULL, 0, NULL, 0) == TOLLGATE_STATUS_NULL_POINTER);
-    CHECK(tollgate_config_set_default_quota(config, 100, 1, NULL, 0) == TOLLGATE_STATUS_OK);
+    CHECK(tollgate_config_set_limiter(config, UINT32_MAX, nullptr, 0) == TOLLGATE_STATUS_OUT_OF_RANGE);
+    CHECK(tollgate_config_set_limiter(nullptr, 0, nullptr, 0) == TOLLGATE_STATUS_NULL_POINTER);
+    CHECK(tollgate_config_set_default_quota(config, 100, 1, nullptr, 0) == TOLLGATE_STATUS_OK);
     const tollgate_limiter each[] = {TOLLGATE_LIMITER_TOKEN_BUCKET, TOLLGATE_LIMITER_WINDOWED};
     const int within_an_hour[] = {199, 100};
     for (int n = 0; n < 2; n++) {
-        CHECK(tollgate_config_set_limiter(config, each[n], NULL, 0) == TOLLGATE_STATUS_OK);
-        CHECK(tollgate_engine_new(config, &engine, NULL, 0) == TOLLGATE_STATUS_OK);
+        CHECK(tollgate_config_set_limiter(config, each[n], nullptr, 0) == TOLLGATE_STATUS_OK);
+        CHECK(tollgate_engine_new(config, &engine, nullptr, 0) == TOLLGATE_STATUS_OK);
         CHECK(tollgate_intern(engine, NAME("frank"), 0, &frank) == TOLLGATE_STATUS_OK);
         int admitted = 0;
         for (uint64_t second = 0; second < 3600; second++) {
@@ -96,6 +96,6 @@ static int limiters(void) {
     return 0;
 }
 
-int test_settings(void) {
+int test_settings() {
     return settings() || sizes() || limiters();
 }
