@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::{Duration, Instant};
 
-pub const WINDOW: Duration = Duration::from_secs(3600);
+pub const WINDOW: Duration = Duration::from_hours(1);
 pub const PERIOD_SECONDS: u64 = WINDOW.as_secs() / 3;
 
 static SKIPPED_SECONDS: AtomicU64 = AtomicU64::new(0);

@@ -40,7 +40,7 @@ impl Host {
         let period = Arc::new(AtomicU64::new(0));
         let shown = Arc::clone(&period);
         let builder =
-            LayeredBloomFilter::builder(layer_bytes as u64 * 11 / 10, Duration::from_secs(3600), 0.001)
+            LayeredBloomFilter::builder(layer_bytes as u64 * 11 / 10, Duration::from_hours(1), 0.001)
                 .max_memory_bytes(6 * layer_bytes as u64)
                 .clock(move || Duration::from_millis(shown.load(Relaxed) * PERIOD_MS));
         let filter = Box::new(builder.clone().build().unwrap());

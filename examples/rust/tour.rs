@@ -6,12 +6,12 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::time::Duration;
 use tollgate::{ConfigError, KeyLimiter, LayeredBloomFilter, Quota};
 
-const HOUR: Duration = Duration::from_secs(3600);
+const HOUR: Duration = Duration::from_hours(1);
 
 static MINUTE: AtomicU64 = AtomicU64::new(0);
 
 fn now() -> Duration {
-    Duration::from_secs(60 * MINUTE.load(Relaxed))
+    Duration::from_mins(MINUTE.load(Relaxed))
 }
 
 fn main() -> Result<(), ConfigError> {

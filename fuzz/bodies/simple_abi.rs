@@ -297,6 +297,6 @@ unsafe fn change_limits(limiter: *const tollgate_key_limiter, input: &mut Input<
     if limiter.is_null() || (names_tenant && !is_valid) {
         assert_eq!(status, NullPointer);
     } else {
-        assert!(matches!(status, Ok | OutOfRange | Full), "{status:?}");
+        std::assert_matches!(status, Ok | OutOfRange | Full);
     }
 }

@@ -94,7 +94,7 @@ fn racers_for_the_last_place_in_a_table() {
 fn the_key_that_took_the_last_place_is_not_refused() {
     explore(2, || {
         let decisions = race(&model(Some(4)), [|model| model.track(7), |model| model.track(7)]);
-        assert!(matches!(decisions, [Admitted, Known] | [Known, Admitted]), "{decisions:?}");
+        std::assert_matches!(decisions, [Admitted, Known] | [Known, Admitted]);
     });
 }
 

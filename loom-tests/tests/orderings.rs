@@ -143,7 +143,7 @@ fn a_key_limit_against_an_id_that_moves() {
             model.track(7, PERIOD)
         };
         let decisions = race(&model, [|model| model.track(3, PERIOD), limit_and_track]);
-        assert!(matches!(decisions, [Known, Decision::Throttled { .. }]), "{decisions:?}");
+        std::assert_matches!(decisions, [Known, Decision::Throttled { .. }]);
     });
 }
 

@@ -194,7 +194,7 @@ fn a_quota_set_before_a_name_is_found_holds() {
                 }),
             ],
         );
-        assert!(matches!(decisions, [Admitted, Decision::Throttled { .. }]), "{decisions:?}");
+        std::assert_matches!(decisions, [Admitted, Decision::Throttled { .. }]);
         assert_eq!(stats(&engine, "alice", 0).throttled, 1);
     });
 }

@@ -84,6 +84,6 @@ fn the_key_that_took_a_sources_last_token_is_not_refused() {
     }
     explore(2, || {
         let decisions = race(&Model::new(5, &[1, 1, 1, 1, 1, 2, 2]), [track_later, track_later]);
-        assert!(matches!(decisions, [Admitted, Known] | [Known, Admitted]), "{decisions:?}");
+        std::assert_matches!(decisions, [Admitted, Known] | [Known, Admitted]);
     });
 }

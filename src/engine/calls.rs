@@ -168,7 +168,7 @@ impl Engine {
     ///
     /// let engine = Engine::new(Config::builder().default_key_limit(Some(0)).build()?);
     /// let alice = engine.intern("alice", 0);
-    /// assert!(matches!(engine.track(&alice, 7, 0), Decision::Throttled { .. }));
+    /// std::assert_matches!(engine.track(&alice, 7, 0), Decision::Throttled { .. });
     /// assert_eq!(engine.refusal(&alice, None, 7, 0), Some(Refusal::KeyLimit));
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```

@@ -146,7 +146,7 @@ impl Engine {
     /// engine.set_key_limit("alice", Some(1), 0)?;
     /// let alice = engine.intern("alice", 0);
     /// assert_eq!(engine.track(&alice, 7, 0), Decision::Admitted);
-    /// assert!(matches!(engine.track(&alice, 8, 0), Decision::Throttled { .. }));
+    /// std::assert_matches!(engine.track(&alice, 8, 0), Decision::Throttled { .. });
     /// assert_eq!(engine.wait_ms(&alice, 0, 0), 60_000);
     /// assert_eq!(engine.track(&alice, 8, 60_000), Decision::Admitted);
     /// # Ok::<(), tollgate::ConfigError>(())

@@ -124,7 +124,7 @@ pub(crate) use tenants::Usage;
 /// let alice = engine.intern("alice", 0);
 /// assert_eq!(engine.track(&alice, 7, 0), Decision::Admitted);
 /// assert_eq!(engine.track(&alice, 7, 0), Decision::Known);
-/// assert!(matches!(engine.track(&alice, 8, 0), Decision::Throttled { .. }));
+/// std::assert_matches!(engine.track(&alice, 8, 0), Decision::Throttled { .. });
 /// assert_eq!(engine.stats(&alice, 0).rate_per_hour, 1.0);
 ///
 /// // Two hours later, a sweep drops the idle principal. Its next key brings it back.

@@ -432,7 +432,7 @@ fn neither_a_tenant_in_an_unused_slot_nor_a_restore_takes_a_swap() {
 fn an_active_key_takes_no_swap_while_other_tenants_expire() {
     let minutes = Arc::new(AtomicU64::new(0));
     let shown = Arc::clone(&minutes);
-    let settings = KeyLimiter::builder().clock(move || Duration::from_secs(60 * shown.load(Relaxed)));
+    let settings = KeyLimiter::builder().clock(move || Duration::from_mins(shown.load(Relaxed)));
     let limiter = settings.max_tenants(500).key_limit(5).build().unwrap();
     (0..100).for_each(|tenant| limiter.check(tenant, 0).unwrap());
     for now in [50, 90] {

@@ -5,7 +5,7 @@ use super::clock::{EVENT_TIME, kind_of, reader, tollgate_clock};
 use super::key::tollgate_key;
 use super::status::tollgate_status;
 use crate::{LayeredBloomFilter, LayeredBloomFilterBuilder};
-use std::os::raw::{c_char, c_void};
+use std::ffi::{c_char, c_void};
 use std::ptr;
 use std::time::Duration;
 

@@ -8,8 +8,8 @@ use super::snapshot::{give_snapshot, tollgate_snapshot};
 use super::status::{attempt, tollgate_status};
 use crate::LayeredBloomFilterBuilder;
 use crate::settings::invalid_input;
+use std::ffi::{c_char, c_void};
 use std::io;
-use std::os::raw::{c_char, c_void};
 use std::ptr;
 
 /// Takes a snapshot of a filter, which is about as large. Free it with tollgate_snapshot_free.

@@ -2,9 +2,8 @@
 //! panics, and turn the raw pointers of the C caller into Rust references. No other file in src/ffi
 //! does either.
 
-use std::ffi::CStr;
+use std::ffi::{CStr, c_char};
 use std::mem::{self, MaybeUninit};
-use std::os::raw::c_char;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::{ptr, slice, str};
 
@@ -94,6 +93,7 @@ pub(crate) unsafe fn write_output<T>(output: *mut T, value: T) -> bool {
 }
 
 /// The reason why a string or array from the C caller cannot be read.
+#[derive(Debug)]
 pub(crate) enum InputError {
     /// The pointer is NULL, but the length is above 0.
     Null,
@@ -240,11 +240,11 @@ mod tests {
         // SAFETY: the pointers are NULL, or literals with their own lengths. The huge length is
         // refused before anything is read.
         unsafe {
-            assert!(matches!(borrow_str(ptr::null(), 0), Ok("")));
-            assert!(matches!(borrow_str(ptr::null(), 1), Err(InputError::Null)));
-            assert!(matches!(borrow_str(b"a\xff".as_ptr().cast(), 2), Err(InputError::NotUtf8)));
-            assert!(matches!(borrow_str(b"ok".as_ptr().cast(), 2), Ok("ok")));
-            assert!(matches!(borrow_str(b"ok".as_ptr().cast(), usize::MAX), Err(InputError::TooLong)));
+            std::assert_matches!(borrow_str(ptr::null(), 0), Ok(""));
+            std::assert_matches!(borrow_str(ptr::null(), 1), Err(InputError::Null));
+            std::assert_matches!(borrow_str(b"a\xff".as_ptr().cast(), 2), Err(InputError::NotUtf8));
+            std::assert_matches!(borrow_str(b"ok".as_ptr().cast(), 2), Ok("ok"));
+            std::assert_matches!(borrow_str(b"ok".as_ptr().cast(), usize::MAX), Err(InputError::TooLong));
             assert!(borrow_output_slice(ptr::null_mut::<u32>(), 0).is_some_and(|slots| slots.is_empty()));
             assert!(borrow_output_slice(ptr::null_mut::<u32>(), 1).is_none());
             assert!(borrow_output_slice(ptr::dangling_mut::<u32>(), usize::MAX / 4).is_none());

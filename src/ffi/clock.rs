@@ -2,7 +2,7 @@
 
 use super::status::refused;
 use crate::{ClockKind, ConfigError};
-use std::os::raw::c_void;
+use std::ffi::c_void;
 use std::time::Duration;
 
 /// What the times of a caller are. "Time" at the top of this file has the rules for both kinds.

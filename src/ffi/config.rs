@@ -5,7 +5,7 @@ use super::boundary::{borrow_mut, catch_panic, drop_raw, into_raw};
 use super::clock::kind_of;
 use super::status::{refused, tollgate_status};
 use crate::{Config, ConfigBuilder, ConfigError, Limiter, Quota};
-use std::os::raw::c_char;
+use std::ffi::c_char;
 use std::ptr;
 
 /// Settings for a new engine. Only one thread at a time may use them.

@@ -3,7 +3,7 @@
 use super::boundary::{call_or, catch_panic, drop_raw, write_c_str, write_output};
 use super::status::{attempt, tollgate_status};
 use crate::rate::DispatchEstimator;
-use std::os::raw::c_char;
+use std::ffi::c_char;
 use std::ptr;
 
 /// Estimates how many entries to read for one consumer, from what it was sent. Any number of

@@ -5,7 +5,7 @@ use super::config::tollgate_config;
 use super::packed::{KIND_FAULT, tollgate_kind};
 use super::status::{attempt, tollgate_status};
 use crate::{Engine, ForgetError, Principal, Refusal};
-use std::os::raw::{c_char, c_void};
+use std::ffi::{c_char, c_void};
 
 /// The highest time that an engine can use, in milliseconds: 4,459 years. A call that decides
 /// refuses its key at a higher time, and a call with a status returns TOLLGATE_STATUS_OUT_OF_RANGE.

@@ -5,7 +5,7 @@ use super::clock::{REAL, kind_of};
 use super::status::tollgate_status;
 use super::token_bucket::wait_ms;
 use crate::rate::{Gcra, Refill};
-use std::os::raw::c_char;
+use std::ffi::c_char;
 
 /// A strict token bucket: it gives one token at a time, and never goes below zero. The quotas of an
 /// engine have the same arithmetic. Any number of threads may use it at once.

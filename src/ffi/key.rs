@@ -2,7 +2,7 @@
 
 use super::boundary::{borrow_c_str, borrow_slice, catch_panic, is_valid_length};
 use crate::Key;
-use std::os::raw::{c_char, c_void};
+use std::ffi::{c_char, c_void};
 use std::ptr;
 
 /// A key or a tenant. Make it with tollgate_text, tollgate_bytes or tollgate_integer.

@@ -5,7 +5,7 @@ use super::key::tollgate_key;
 use super::limiter_config::tollgate_key_limiter_config;
 use super::status::{attempt, tollgate_status};
 use crate::{KeyLimiter, Reason, Refused};
-use std::os::raw::c_char;
+use std::ffi::c_char;
 
 /// Limits each tenant's active keys, its new keys per hour, or both. Any number of threads may use
 /// it at once.

@@ -4,7 +4,7 @@ use super::boundary::{borrow_mut, catch_panic, drop_raw, into_raw};
 use super::clock::{kind_of, reader, tollgate_clock};
 use super::status::tollgate_status;
 use crate::{KeyLimiter, KeyLimiterBuilder, Quota};
-use std::os::raw::{c_char, c_void};
+use std::ffi::{c_char, c_void};
 use std::ptr;
 use std::time::Duration;
 

@@ -6,7 +6,7 @@ use super::limiter_config::tollgate_key_limiter_config;
 use super::saved::{give_restored, save_to};
 use super::snapshot::{give_snapshot, tollgate_restored, tollgate_snapshot};
 use super::status::{attempt, tollgate_status};
-use std::os::raw::c_char;
+use std::ffi::c_char;
 use std::ptr;
 
 /// Takes a snapshot of the active keys, and of what is left of each quota. Free it with

@@ -6,7 +6,7 @@ use super::boundary::{
 use super::engine::{ask, tollgate_engine, tollgate_principal};
 use super::status::{attempt, attempt_at, tollgate_status};
 use crate::Engine;
-use std::os::raw::c_char;
+use std::ffi::c_char;
 
 /// Gets the principal with this name. Free it with tollgate_principal_free.
 ///

@@ -4,7 +4,7 @@ use super::boundary::borrow_str;
 use super::engine::{ask, tollgate_engine, tollgate_principal};
 use super::status::{attempt, attempt_at, tollgate_status};
 use crate::{ConfigError, Engine, Quota};
-use std::os::raw::c_char;
+use std::ffi::c_char;
 
 /// The key limit that stands for no limit.
 pub const TOLLGATE_NO_KEY_LIMIT: u64 = 0xffff_ffff_ffff_ffff;

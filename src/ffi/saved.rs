@@ -3,8 +3,8 @@
 use super::boundary::{borrow_str, into_raw, write_output};
 use super::status::tollgate_status;
 use crate::ConfigError;
+use std::ffi::c_char;
 use std::io;
-use std::os::raw::c_char;
 
 /// Returns the status for an error, and writes its text.
 ///

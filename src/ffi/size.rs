@@ -4,7 +4,7 @@ use super::boundary::write_output;
 use super::config::tollgate_config;
 use super::status::{attempt, tollgate_status};
 use crate::FilterSize;
-use std::os::raw::c_char;
+use std::ffi::c_char;
 
 /// The calculated size of one principal's filter, which takes the IDs beyond its first 64.
 #[repr(C)]

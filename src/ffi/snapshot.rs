@@ -10,9 +10,9 @@ use super::status::{attempt, tollgate_status};
 use crate::Engine;
 use crate::file::{self, Stamp};
 use crate::snapshot::{Restored, read_snapshot_file};
+use std::ffi::c_char;
 use std::fmt::Display;
 use std::io::{self, ErrorKind};
-use std::os::raw::c_char;
 use std::path::Path;
 use std::ptr;
 

@@ -2,8 +2,8 @@
 
 use super::boundary::{InputError, borrow, catch_panic, into_raw, write_c_str, write_output};
 use crate::{ConfigError, Engine};
+use std::ffi::c_char;
 use std::fmt::Display;
-use std::os::raw::c_char;
 
 /// The version of the ABI that this header describes. It ends the library's soname. A release that
 /// breaks compiled programs raises it.

@@ -6,7 +6,7 @@ use super::limiter::tollgate_key_limiter;
 use super::status::{attempt, tollgate_status};
 use crate::limiter::limits::Change;
 use crate::{ConfigError, Quota};
-use std::os::raw::c_char;
+use std::ffi::c_char;
 use std::ptr;
 
 /// # Safety

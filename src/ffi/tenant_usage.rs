@@ -5,7 +5,7 @@ use super::key::{tollgate_bytes, tollgate_integer, tollgate_key};
 use super::limiter::tollgate_key_limiter;
 use super::status::{attempt, tollgate_status};
 use crate::{Key, TenantUsage};
-use std::os::raw::c_void;
+use std::ffi::c_void;
 use std::ptr;
 
 /// Where a tenant stands against its limits.

@@ -4,7 +4,7 @@ use super::boundary::{call_or, catch_panic, drop_raw};
 use super::clock::{REAL, kind_of};
 use super::status::tollgate_status;
 use crate::rate::{Charge, TokenBucket};
-use std::os::raw::c_char;
+use std::ffi::c_char;
 
 /// A token bucket for amounts, whose level may go below zero (KIP-599). Any number of threads may
 /// use it at once.

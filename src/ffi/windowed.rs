@@ -4,7 +4,7 @@ use super::boundary::{call_or, catch_panic, drop_raw};
 use super::clock::{REAL, kind_of};
 use super::status::{refused, tollgate_status};
 use crate::rate::{Policy, WindowedRate};
-use std::os::raw::c_char;
+use std::ffi::c_char;
 
 /// Measures events per second, over N samples of W milliseconds each. Any number of threads may use
 /// it at once.

@@ -45,7 +45,7 @@ const RANDOM_DIGITS: usize = 8;
 const FIRST_SUFFIX: &str = ".new";
 const SECOND_SUFFIX: &str = ".2nd";
 /// Far longer than a sync takes, and than the clocks of two hosts differ.
-const SECOND_FILE_SPARED: Duration = Duration::from_secs(3600);
+const SECOND_FILE_SPARED: Duration = Duration::from_hours(1);
 /// Tests fail between the writes, too.
 const BYTES_PER_WRITE: usize = 1 << 20;
 /// Enough for the start of any snapshot, from which a restore tells what the file is.

@@ -190,7 +190,7 @@ fn a_save_spares_a_locked_file_and_for_an_hour_a_second_one() {
         .map(|end| File::create(folder.0.join(format!("volume/saved.0123abcd.{end}"))).unwrap());
     super::try_lock(&first).unwrap();
     for (minutes, left) in [(59, 2), (61, 1)] {
-        second.set_modified(SystemTime::now() - Duration::from_secs(60 * minutes)).unwrap();
+        second.set_modified(SystemTime::now() - Duration::from_mins(minutes)).unwrap();
         folder.save(1).unwrap();
         assert_eq!(folder.leftovers(), left, "after {minutes} minutes");
     }
@@ -295,7 +295,7 @@ fn root_keeps_a_file_that_it_could_not_read_or_rename_as_another_users() {
 /// The first save stops until the second has returned, or has evidently had to wait.
 #[test]
 fn of_two_saves_the_later_one_wins() {
-    let builder = || LayeredBloomFilter::builder(100, Duration::from_secs(3600), 0.000_001);
+    let builder = || LayeredBloomFilter::builder(100, Duration::from_hours(1), 0.000_001);
     for stop in 0..calls_of_a_save("later") {
         let folder = Folder::new("later");
         let filter = builder().build().unwrap();

@@ -36,7 +36,7 @@ impl LayeredBloomFilter {
     /// ```
     /// use std::time::Duration;
     ///
-    /// let seen = tollgate::LayeredBloomFilter::new(1_000_000, Duration::from_secs(3600), 0.001)?;
+    /// let seen = tollgate::LayeredBloomFilter::new(1_000_000, Duration::from_hours(1), 0.001)?;
     /// assert_eq!(seen.insert_many(["a", "b", "a"]), [true, true, false]);
     /// assert_eq!(seen.contains_many(["b", "c"]), [true, false]);
     /// # Ok::<(), tollgate::ConfigError>(())

@@ -20,7 +20,7 @@ use std::io;
 use std::path::Path;
 use std::time::Duration;
 
-const DEFAULT_WINDOW: Duration = Duration::from_secs(3600);
+const DEFAULT_WINDOW: Duration = Duration::from_hours(1);
 const DEFAULT_TENANTS: u64 = 100_000;
 const DEFAULT_MEMORY_BYTES: u64 = 512 << 20;
 /// The bytes of the memory limit that are planned for each possible tenant. This is over twice what

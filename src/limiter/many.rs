@@ -40,7 +40,7 @@ impl KeyLimiter {
     /// ```
     /// let orders = tollgate::KeyLimiter::builder().key_limit(2).build()?;
     /// let answers = orders.insert_many("acme", [17, 18, 17, 19]);
-    /// assert!(matches!(answers[..], [Ok(true), Ok(true), Ok(false), Err(_)]));
+    /// std::assert_matches!(answers[..], [Ok(true), Ok(true), Ok(false), Err(_)]);
     /// # Ok::<(), tollgate::ConfigError>(())
     /// ```
     #[must_use]

@@ -80,7 +80,7 @@ impl KeyLimiter {
     /// let devices = tollgate::KeyLimiter::builder().key_limit(2).build()?;
     /// assert!(devices.check("alice", "phone").is_ok());
     /// devices.for_each_tenant(|tenant, usage| {
-    ///     assert!(matches!(tenant, Some(tollgate::Key::Text("alice"))));
+    ///     std::assert_matches!(tenant, Some(tollgate::Key::Text("alice")));
     ///     assert_eq!((usage.active_keys, usage.remaining), (1, 1));
     /// });
     /// # Ok::<(), tollgate::ConfigError>(())

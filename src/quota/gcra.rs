@@ -156,8 +156,8 @@ mod tests {
         let bucket = Gcra::full(Refill::new(36_000.0, 10.0), 0);
         (0..10).for_each(|_| assert_eq!(bucket.charge(60_000), Charge::Taken));
         for late in [59_999, 59_000, 30_000, 1, 0] {
-            assert!(matches!(bucket.charge(late), Charge::Refused { .. }), "{late}");
-            assert!(matches!(bucket.charge(60_000), Charge::Refused { wait_ms: 100 }), "{late}");
+            std::assert_matches!(bucket.charge(late), Charge::Refused { .. }, "{late}");
+            std::assert_matches!(bucket.charge(60_000), Charge::Refused { wait_ms: 100 }, "{late}");
         }
     }
 

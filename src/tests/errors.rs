@@ -40,7 +40,7 @@ fn a_restore_blames_a_wrong_setting_and_not_the_file() {
 
 #[test]
 fn a_refusal_names_its_limit_and_the_wait() {
-    let settings = builder(&TestClock::default()).window(Duration::from_secs(60)).max_tenants(1);
+    let settings = builder(&TestClock::default()).window(Duration::from_mins(1)).max_tenants(1);
     let limiter = settings.key_limit(1).quota(Quota::per_hour(120.0, 0.0).unwrap()).build().unwrap();
     limiter.check("acme", 1).unwrap();
     let refusal = |tenant| limiter.check(tenant, 2).unwrap_err().to_string();

@@ -28,7 +28,9 @@ fn restore(builder: ConfigBuilder, bytes: &[u8], now: u64) -> (Engine, Restored)
 }
 
 fn admit(engine: &Engine, id: &Principal, pids: std::ops::Range<u64>, now: u64) {
-    pids.for_each(|pid| assert!(matches!(engine.track(id, pid, now), Decision::Admitted | Decision::Known)));
+    pids.for_each(|pid| {
+        std::assert_matches!(engine.track(id, pid, now), Decision::Admitted | Decision::Known);
+    });
 }
 
 /// An engine with a small principal, one that has outgrown its table, one with layers of
@@ -99,7 +101,7 @@ fn counters_and_tokens_go_on() {
     let totals = after.totals(0).stats;
     assert_eq!((totals.known, totals.admitted, totals.throttled), (3, 10, 5));
     assert!(stats.tokens < 1e-6, "{} tokens", stats.tokens);
-    assert!(matches!(after.track(alice, 77, 0), Decision::Throttled { .. }));
+    std::assert_matches!(after.track(alice, 77, 0), Decision::Throttled { .. });
     // Half an hour of downtime refills as much as half an hour of service.
     let (after, _) = restore(limited(10.0), &before.snapshot(0), HOUR / 2);
     let tokens = after.stats(&after.intern("alice", HOUR / 2), HOUR / 2).tokens;
@@ -515,7 +517,10 @@ fn a_sweep_between_a_restore_and_the_quota_hands_out_no_token() {
     let (after, _) = restore(builder(), &saved, 2 * HOUR);
     after.sweep(2 * HOUR);
     after.set_quota("alice", Quota::per_hour(0.1, 1.0).ok(), 2 * HOUR).unwrap();
-    assert!(matches!(after.track(&after.intern("alice", 2 * HOUR), 1, 2 * HOUR), Decision::Throttled { .. }));
+    std::assert_matches!(
+        after.track(&after.intern("alice", 2 * HOUR), 1, 2 * HOUR),
+        Decision::Throttled { .. }
+    );
     // No quota comes. The name goes when it would have gone without the restart.
     let (after, _) = restore(builder(), &saved, 2 * HOUR);
     for now in [3 * HOUR, 9 * HOUR, 21 * HOUR] {

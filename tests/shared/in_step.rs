@@ -20,7 +20,7 @@ impl InStep {
         self.arrived.fetch_add(1, SeqCst);
         let since = Instant::now();
         while self.arrived.load(SeqCst) < (step + 1) * self.threads {
-            assert!(since.elapsed() < Duration::from_secs(60), "another thread has ended early");
+            assert!(since.elapsed() < Duration::from_mins(1), "another thread has ended early");
             std::thread::yield_now();
         }
     }

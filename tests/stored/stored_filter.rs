@@ -18,7 +18,7 @@ use tollgate::LayeredBloomFilter;
 /// stay. `first_kept` is the lowest key that does.
 fn assert_keys_expire_in_order(name: &str, first_kept: u64) {
     let clock = Clock::new();
-    let builder = LayeredBloomFilter::builder(300, Duration::from_secs(3600), 0.000_001);
+    let builder = LayeredBloomFilter::builder(300, Duration::from_hours(1), 0.000_001);
     let filter = builder.max_memory_bytes(1 << 20).clock(clock.reader()).restore(&sample(name)).unwrap();
     let contained = |keys: Range<u64>| keys.filter(|key| filter.contains(key)).count();
     assert_eq!((contained(0..1100), contained(1100..2000)), (1100, 0));

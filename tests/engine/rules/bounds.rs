@@ -69,7 +69,7 @@ fn dropping_hands_out_no_token() {
     let alice = &engine.intern("alice", 0);
     assert_eq!(engine.track(alice, 1, 0), Decision::Admitted);
     assert_eq!(engine.sweep(HOUR).principals, 0);
-    assert!(matches!(engine.track(&engine.intern("alice", HOUR), 2, HOUR), Decision::Throttled { .. }));
+    std::assert_matches!(engine.track(&engine.intern("alice", HOUR), 2, HOUR), Decision::Throttled { .. });
     assert_eq!(engine.sweep(2 * HOUR).principals, 1);
 }
 
@@ -82,7 +82,7 @@ fn memory_stays_under_its_limit_and_evictions_are_counted() {
         for (n, id) in ids.iter().enumerate() {
             for pid in 0..1000 {
                 let decision = engine.track(id, round * 1000 + pid + n as u64 * 1_000_000, round);
-                assert!(matches!(decision, Decision::Known | Decision::Admitted), "{decision:?}");
+                std::assert_matches!(decision, Decision::Known | Decision::Admitted);
             }
             assert!(engine.totals(round).memory_bytes <= limit);
         }

@@ -161,7 +161,7 @@ fn a_key_that_ends_makes_room_at_once() {
         for oldest in 0..5_000 {
             assert_eq!([0; 2].map(|_| engine.forget(alice, oldest, 0)), [Ok(true), Ok(false)]);
             assert_eq!(admitted(&engine, alice, oldest + limit..oldest + limit + 2, 0), 1);
-            assert!(matches!(engine.track(alice, oldest, 0), Decision::Throttled { .. }));
+            std::assert_matches!(engine.track(alice, oldest, 0), Decision::Throttled { .. });
         }
         assert!(engine.stats(alice, 0).bytes < 16_000);
         assert_eq!(engine.forget(alice, 5_000, 0), Ok(true));

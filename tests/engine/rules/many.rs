@@ -107,7 +107,7 @@ fn a_pinned_principal_sees_what_other_calls_have_changed() {
     assert_eq!(engine.track(alice, 1, 0), Decision::Admitted);
     assert_eq!(pinned.track(1), Decision::Known);
     assert_eq!(engine.track(alice, 2, 0), Decision::Admitted);
-    assert!(matches!(pinned.track(3), Decision::Throttled { .. }));
+    std::assert_matches!(pinned.track(3), Decision::Throttled { .. });
     assert_eq!(engine.sweep(5 * HOUR).principals, 1);
     assert_eq!(pinned.track(4), Decision::Admitted);
 }
@@ -128,7 +128,7 @@ fn a_principal_that_is_swept_while_it_is_pinned_counts_for_nobody_else() {
     assert_eq!(engine.sweep(HOUR).principals, 1);
     let bob = &engine.intern("bob", HOUR);
     assert_eq!(engine.track(bob, 1, HOUR), Decision::Admitted);
-    assert!(matches!(pinned.track(1), Decision::Throttled { .. }));
+    std::assert_matches!(pinned.track(1), Decision::Throttled { .. });
     drop(pinned);
     assert_eq!(engine.stats(bob, HOUR).known, 0);
     assert_eq!(engine.totals(HOUR).stats.known, 1);

@@ -10,7 +10,7 @@ fn new_is_admitted_then_known_and_over_quota_is_throttled_and_not_remembered() {
     assert_eq!(engine.track(alice, 1, 0), Decision::Admitted);
     assert_eq!(engine.track(alice, 1, 0), Decision::Known);
     assert_eq!(engine.track(alice, 2, 0), Decision::Admitted);
-    assert!(matches!(engine.track(alice, 3, 0), Decision::Throttled { .. }));
+    std::assert_matches!(engine.track(alice, 3, 0), Decision::Throttled { .. });
     assert!(!engine.contains(alice, 3, 0));
     let stats = engine.stats(alice, 0);
     assert_eq!((stats.known, stats.admitted, stats.throttled), (1, 2, 1));
@@ -159,7 +159,7 @@ fn each_outcome_has_its_counter() {
     assert_eq!(engine.track(alice, 1, 0), Decision::Known);
     assert_eq!(counted(0), [1, 1, 0, 0, 0, 0, 0]);
     assert_eq!(engine.track(alice, 2, 0), Decision::Admitted);
-    assert!(matches!(engine.track(alice, 3, 0), Decision::Throttled { .. }));
+    std::assert_matches!(engine.track(alice, 3, 0), Decision::Throttled { .. });
     assert_eq!(counted(0), [1, 2, 1, 0, 0, 0, 0]);
     // After a period the id is recorded again.
     assert_eq!(engine.track(alice, 1, PERIOD), Decision::Known);

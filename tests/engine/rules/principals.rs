@@ -37,7 +37,7 @@ fn names_beyond_the_limit_are_refused_and_share_no_key() {
         let mut of_many = [Decision::Known];
         engine.track_many(user, &[7], 0, &mut of_many);
         for decision in [engine.track(user, 7, 0), engine.remember(user, 7, 0), of_many[0]] {
-            assert!(matches!(decision, Decision::Throttled { .. }), "{decision:?}");
+            std::assert_matches!(decision, Decision::Throttled { .. });
         }
         assert_eq!(engine.refusal(user, None, 7, 0), Some(Refusal::Overflow));
         assert!(!engine.contains(user, 7, 0) && !engine.forget(user, 7, 0).unwrap());
@@ -100,14 +100,14 @@ fn a_time_that_the_engine_cannot_use_is_an_error() {
             let mut of_many = [Decision::Known];
             engine.track_many(alice, &[7], wrong, &mut of_many);
             for decision in [engine.track(alice, 7, wrong), engine.pin(alice, wrong).track(7), of_many[0]] {
-                assert!(matches!(decision, Decision::Throttled { .. }), "{decision:?}");
+                std::assert_matches!(decision, Decision::Throttled { .. });
             }
             assert_eq!(engine.refusal(alice, None, 7, wrong), Some(Refusal::Time));
             assert!(!engine.contains(alice, 7, wrong));
             assert_eq!(engine.touch(alice, 7, wrong), Touch::New);
             assert_ne!(engine.remember(alice, 7, wrong), Decision::Known);
             assert_eq!(engine.set_quota("alice", None, wrong).unwrap_err().field, "now_ms");
-            assert!(matches!(engine.track(alice, 7, 0), Decision::Admitted | Decision::Known));
+            std::assert_matches!(engine.track(alice, 7, 0), Decision::Admitted | Decision::Known);
         }
         // The wrong time has not stopped the refill.
         assert_eq!(admitted(&engine, alice, 8..10, HOUR), 1);
