@@ -3,6 +3,7 @@
 mod c_abi;
 mod examples;
 mod header;
+mod languages;
 mod program;
 mod third_party;
 mod version;
