@@ -40,7 +40,7 @@ pub struct Stats {
     pub layers: u64,
     /// Bytes held for the principal and its keys.
     pub bytes: u64,
-    /// How full the newest layer or the exact set is, from 0 to 1. In totals, the highest of any
+    /// How full the newest layer or the table is, from 0 to 1. In totals, the highest of any
     /// principal.
     ///
     /// Races can bring it a little above 1.

@@ -87,7 +87,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Fill:'
     name: tollgate_user_filter_fill_ratio
     type: GAUGE
-    help: "How full the newest layer or the exact set is, from 0 to 1. In the sums, the highest of any user."
+    help: "How full the newest layer or the table is, from 0 to 1. In the sums, the highest of any user."
     labels: { user: '$1$2' }
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>FalsePositiveRate:'
     name: tollgate_user_false_positive_ratio
@@ -137,7 +137,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>Fill:'
     name: tollgate_filter_fill_ratio
     type: GAUGE
-    help: "How full the newest layer or the exact set is, from 0 to 1. In the sums, the highest of any user."
+    help: "How full the newest layer or the table is, from 0 to 1. In the sums, the highest of any user."
   - pattern: '^kafka.server<type=ProducerIds><>FalsePositiveRate:'
     name: tollgate_false_positive_ratio
     type: GAUGE

@@ -19,8 +19,8 @@ package io.tollgate;
  * @param layers Live layers of the filter. A principal with up to 64 keys needs none. Neither does
  *     one under a key limit.
  * @param bytes Bytes held for the principal and its keys.
- * @param fill How full the newest layer or the exact set is, from 0 to 1. In totals, the highest of
- *     any principal. Races can bring it a little above 1.
+ * @param fill How full the newest layer or the table is, from 0 to 1. In totals, the highest of any
+ *     principal. Races can bring it a little above 1.
  * @param falsePositiveRate The share of new keys that would pass as known now, without a charge. In
  *     totals, the highest of any principal. It is measured on the filter's bits.
  * @param ratePerHour New keys admitted per hour, over the last window.

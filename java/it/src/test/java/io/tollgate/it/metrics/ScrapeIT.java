@@ -26,7 +26,7 @@ class ScrapeIT {
     private static final int USERS = 40;
     private static final int ROUNDS = 3;
     /**
-     * Every tenth user brings more IDs than an exact set holds, so that layers come and go, too.
+     * Every tenth user brings more IDs than its table holds, so that layers come and go, too.
      */
     private static final int FEW = 3;
 
