@@ -95,7 +95,7 @@ final class Users {
     /** Removes the users that the engine has dropped. */
     synchronized void sweep() {
         users.forEach((name, user) -> {
-            if (engine.stats(user.principal(), clock.getAsLong()).bytes() == 0) {
+            if (!engine.hasPlace(user.principal())) {
                 users.remove(name);
                 beans.remove(name);
             }
