@@ -28,7 +28,10 @@ import java.util.Map;
  */
 final class ClientBuckets implements AutoCloseable {
     static final int MAX_BUCKETS = 1_000;
+
+    /** The memory limit of the buckets' engine. It is small, because they only hold tokens. */
     private static final long MEMORY_BYTES = 8 << 20;
+
     private static final double HOUR_MS = 3_600_000;
 
     /** A bucket that the engine has, with its quota per hour and the time of its last use. */

@@ -28,7 +28,16 @@ final class TransactionalWaits {
     /** Only a coordinator knows a producer's timeout. This is the shortest default, of Streams. */
     static final int UNKNOWN_TIMEOUT_MS = 10_000;
 
+    /**
+     * The most producers whose waits are tracked, which bounds their heap. A further one passes at
+     * once, because nothing would end its wait before its transaction times out.
+     */
     static final int MAX_WAITING = 16_384;
+
+    /**
+     * The most waiting producers of one user and address, so that one leak cannot take all places
+     * and let every other client pass.
+     */
     static final int MAX_OF_SENDER = 1_024;
 
     /**

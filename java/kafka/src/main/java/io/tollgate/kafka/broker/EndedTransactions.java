@@ -15,7 +15,10 @@ import org.apache.kafka.storage.internals.log.TxnMetadata;
  * and is lower than without the merge: a consumer may get a record later, but never earlier.
  */
 public final class EndedTransactions {
-    /** The maximum number of ended transactions that a log keeps after a merge. */
+    /**
+     * The maximum number of ended transactions that a log keeps after a merge. They then take under
+     * 40 kB. A log with fewer is never merged, so its consumers never wait longer.
+     */
     public static final int MAX = 256;
 
     /** The heap that Kafka needs for one ended transaction, in bytes. */

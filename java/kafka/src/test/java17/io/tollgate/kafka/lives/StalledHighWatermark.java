@@ -13,7 +13,7 @@ import java.util.Map;
  */
 final class StalledHighWatermark {
     /**
-     * The number of ended transactions that a log keeps after a merge, according to docs/heap.md.
+     * The number of ended transactions that a log keeps after a merge.
      */
     private static final int MAX_KEPT = 256;
 

@@ -20,7 +20,13 @@ import java.util.Set;
 final class SegmentSample {
     static final int WINDOW_BYTES = 16 << 10;
 
+    /**
+     * The epoch from which a batch is not taken for its producer's first. With transaction.version
+     * 2, each transaction raises the epoch and begins at sequence 0. So the sample misses a producer
+     * that reaches a partition only after this many transactions.
+     */
     private static final int OLD_EPOCH = 16;
+
     private static final int OLD_SEQUENCE = 100;
     private static final long UNKNOWN = Long.MAX_VALUE;
 

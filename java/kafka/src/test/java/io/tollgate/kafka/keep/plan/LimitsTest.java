@@ -54,7 +54,6 @@ class LimitsTest {
         }
     }
 
-    /** docs/heap.md states this size. */
     @Test
     void a_startup_packs_before_the_budget_is_full_only_with_less_than_352_mib_of_heap() {
         assertEquals(352 * MB / 4, unpackedBytesAtStartup(352));
