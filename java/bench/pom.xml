@@ -43,12 +43,6 @@
       <artifactId>commons-collections4</artifactId>
       <version>4.6.0</version>
     </dependency>
-    <!-- A hash function, because commons-collections has none. -->
-    <dependency>
-      <groupId>commons-codec</groupId>
-      <artifactId>commons-codec</artifactId>
-      <version>1.23.0</version>
-    </dependency>
     <!-- Sensor and Rate, which Kafka's own quotas use. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
