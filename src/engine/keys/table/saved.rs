@@ -275,6 +275,30 @@ mod tests {
     use proptest::prelude::*;
     use proptest::test_runner::RngSeed;
 
+    /// An older release had both for a principal that had just got a key limit.
+    #[test]
+    fn listed_keys_join_the_pages_of_a_table_and_each_key_keeps_its_time() {
+        let hash = |key: u64| KeyHash::new(key, 0);
+        let recorded_ms = |key: u64| key % 4 * 10;
+        let page = |first, end| {
+            let keys = (0..100).step_by(2).filter(|&key| (first..end).contains(&fingerprint_of(hash(key))));
+            let age = |key| u64::from(recorded_ms(key) == 0);
+            let word = |key| (age(key) << FINGERPRINT_BITS | fingerprint_of(hash(key))).to_le_bytes();
+            SavedPage { first, end, words: keys.map(word).collect() }
+        };
+        let pages = vec![page(0, FINGERPRINTS / 2), page(FINGERPRINTS / 2, FINGERPRINTS)];
+        let mut saved = SavedTable { starts_ms: vec![20, 0], pages, prepaid_keys: 64, capacity: None };
+        let listed: Vec<_> = (1..100).step_by(2).map(|key| (hash(key), recorded_ms(key))).collect();
+        saved.add_listed(&listed).unwrap();
+
+        let window = Window { now_ms: 39, window_ms: 40, period_ms: 10 };
+        let table = saved.restore(saved.live_slices(window), 39, window).unwrap();
+        assert_eq!(table.live_count(window), 100);
+        for key in 0..100 {
+            assert_eq!(table.find(hash(key), window).unwrap().recorded_ms, recorded_ms(key), "key {key}");
+        }
+    }
+
     proptest! {
         #![proptest_config(ProptestConfig {
             cases: 20_000,
