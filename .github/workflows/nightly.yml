@@ -93,7 +93,7 @@ jobs:
           java-version: 25
       - run: rustup update --no-self-update stable
       - run: rustup component add llvm-tools
-      - run: cargo install --locked --version 0.8.5 cargo-llvm-cov
+      - run: cargo install --locked --version 0.9.4 cargo-llvm-cov
       - run: make coverage
       - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}
