@@ -176,6 +176,28 @@ fn overtake(stop: u32, slow: impl FnOnce(), others: impl FnOnce() + Send + 'stat
     is_done.recv().is_ok()
 }
 
+/// The memory is full, and all but one of a table's keys have expired.
+#[test]
+fn a_thread_that_is_stopped_while_it_shrinks_a_table_keeps_no_tenant_out() {
+    let stops_at = |&stop: &u32| {
+        let now_ms = Arc::new(AtomicU64::new(0));
+        let shown = Arc::clone(&now_ms);
+        let settings = KeyLimiter::builder().key_limit(1_000).max_tenants(4).max_memory_bytes(1 << 20);
+        let settings = settings.clock(move || Duration::from_millis(shown.load(Relaxed)));
+        let limiter = Arc::new(settings.build().unwrap());
+        (0..1_000).for_each(|key| limiter.check("flood", key).unwrap());
+        let budget = &limiter.engine.budget;
+        let _rest = budget.reserve(budget.limit - budget.used());
+        for _ in 0..4 {
+            now_ms.fetch_add(HOUR / 2, Relaxed);
+            limiter.check("flood", 0).unwrap();
+        }
+        let shared = Arc::clone(&limiter);
+        overtake(stop, || _ = limiter.memory_bytes(), move || shared.check("new", 0).unwrap())
+    };
+    assert!((0..).take_while(stops_at).count() > 8);
+}
+
 /// The memory limit allows five layers. A thread stops while it adds the fifth, and so keeps all
 /// five in memory while other threads add three more.
 #[test]

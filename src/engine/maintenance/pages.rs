@@ -83,11 +83,16 @@ impl Engine {
             self.rebuild(id, None, resize, None);
         }
         let (page, resize) = self.read_table(id, |table, window| {
+            // Another thread may have finished the shrink, and stalled.
+            table.give_back_freed();
             Some((table.page_to_shrink(fingerprint)?, table.same_size(window)))
         })?;
         self.rebuild(id, Some(&page), resize, None);
         if page.next().is_none() {
-            self.rebuild(id, None, self.read_table(id, Table::finish_shrink)?, None);
+            if let Some(resize) = self.read_table(id, Table::finish_shrink) {
+                self.rebuild(id, None, resize, None);
+            }
+            self.view(id, |view| view.table().map(Table::give_back_freed));
         }
         page.next()
     }
@@ -123,10 +128,8 @@ impl Engine {
                 break memory;
             }
         };
-        match (memory, more) {
-            (Some(memory), Some(more)) => memory.absorb(more),
-            (Some(memory), None) => memory.give_back(resize.freed_bytes),
-            (None, _) => {}
+        if let Some((memory, more)) = memory.zip(more) {
+            memory.absorb(more);
         }
         Some(())
     }

@@ -14,9 +14,9 @@
 //! Terms are defined in [`engine`](crate::engine#terms), [`keys`](crate::engine::keys#terms) and
 //! [`table`](crate::engine::keys::table#terms).
 
-use super::{Table, page, periods};
+use super::{Table, TableMemory, page, periods};
 use crate::engine::keys::EXACT_KEYS;
-use crate::memory::{Budget, Reservation};
+use crate::memory::Budget;
 use crate::ring::{WORDS, Window};
 use crate::sync::Arc;
 
@@ -49,8 +49,8 @@ pub(crate) struct Resize {
     pub(super) to: Capacity,
     /// The bytes that the caller must reserve before it applies the change.
     pub(crate) extra_bytes: u64,
-    /// The bytes that the caller can release after it has applied the change.
-    pub(crate) freed_bytes: u64,
+    /// The bytes that are free once the change is published.
+    freed_bytes: u64,
 }
 
 /// Returns the bytes of the counters in which a table counts its keys by age (periods.rs).
@@ -66,6 +66,7 @@ pub(crate) fn prepaid_table_bytes(prepaid_keys: u64, window: Window) -> u64 {
 /// Returns the bytes that a table must reserve itself if its pages take `page_bytes`. Returns 0 if
 /// the prepaid bytes suffice.
 pub(super) fn bytes_beyond_prepaid(page_bytes: u64, prepaid_bytes: u64, window: Window) -> u64 {
+    // A `TableMemory` takes 32 bytes more. The counts make up for that, because they are prepaid too.
     const RESERVATION_BYTES: u64 = 32;
     match page_bytes.saturating_sub(prepaid_bytes) {
         0 => 0,
@@ -165,21 +166,30 @@ impl Table {
         if bytes > 0 {
             // Do not enlarge the old reservation: the table from which this one was copied shares
             // it, and this copy may still be discarded.
-            self.memory = Some(Arc::new(budget.reserve(bytes)?));
+            self.memory = Some(TableMemory::new(budget.reserve(bytes)?));
         }
         self.capacity = resize.to;
         Some(())
     }
 
-    /// Returns the table's reservation of memory. After the caller has applied `resize`, it adds
-    /// the extra bytes to this reservation, or releases the freed ones. Returns `None` if the table
-    /// has only ever needed its prepaid bytes.
-    pub(crate) fn memory(&mut self, resize: Resize, budget: &Budget) -> Option<Arc<Reservation>> {
-        // The table outgrows its prepaid bytes, so create an empty reservation to add to.
-        if self.memory.is_none() && resize.extra_bytes > 0 {
-            self.memory = budget.reserve(0).map(Arc::new);
+    /// Returns the memory of a table to which the caller has applied `resize`. Once that table is
+    /// published, the caller adds the extra bytes. Returns `None` if the table has only ever needed
+    /// its prepaid bytes.
+    pub(crate) fn memory(&mut self, resize: Resize, budget: &Budget) -> Option<Arc<TableMemory>> {
+        match &self.memory {
+            // The table outgrows its prepaid bytes, so create an empty reservation to add to.
+            None if resize.extra_bytes > 0 => self.memory = budget.reserve(0).map(TableMemory::new),
+            Some(memory) if resize.freed_bytes > 0 => self.memory = Some(memory.shrunk(resize.freed_bytes)),
+            _ => {}
         }
         self.memory.clone()
+    }
+
+    /// Returns to the budget what the last shrink of this published table has freed.
+    pub(crate) fn give_back_freed(&self) {
+        if let Some(memory) = &self.memory {
+            memory.give_back_freed();
+        }
     }
 
     /// Plans a large and a small way to grow the table. The caller takes the small one if it must
