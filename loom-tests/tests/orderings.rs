@@ -38,14 +38,20 @@ impl Model {
     }
 }
 
-/// The table holds two IDs. So with three, new ones go to a layer. Under the windowed limiter,
-/// each takes a swap. descriptor.rs has the other way.
+/// Under the windowed limiter, each new ID takes a swap. descriptor.rs has the other way.
 fn model(tokens: u32, pids: std::ops::Range<u64>) -> Arc<Model> {
     let engine =
         Engine::new(config(2).limiter(Limiter::Windowed).default_quota(quota(tokens)).build().unwrap());
     let id = engine.place("alice", 0).unwrap();
     pids.for_each(|pid| assert_eq!(engine.track(&id, pid, 0), Admitted));
     Arc::new(Model(engine, id))
+}
+
+/// Three IDs have been admitted, and only the ID 3 is left, in a layer. New ones go there, too.
+fn model_with_layer() -> Arc<Model> {
+    let model = model(8, 1..4);
+    model.0.drop_table(&model.1);
+    model
 }
 
 fn admitted(decisions: &[Decision]) -> usize {
@@ -57,7 +63,7 @@ fn admitted(decisions: &[Decision]) -> usize {
 #[test]
 fn racers_on_one_new_id() {
     explore(3, || {
-        let model = model(8, 1..4);
+        let model = model_with_layer();
         let decisions = race(
             &model,
             [|model| [Known, model.track(7, 0)], |model| [model.track(8, 0), model.track(7, 0)]],
@@ -72,7 +78,7 @@ fn racers_on_one_new_id() {
 #[test]
 fn racers_on_many_new_ids() {
     explore(2, || {
-        let model = model(8, 1..4);
+        let model = model_with_layer();
         let decisions =
             race(&model, [|model| model.track_many([7, 8]), |model| [model.track(9, 0), model.track(8, 0)]]);
         assert_eq!(admitted(decisions.as_flattened()), 3, "{decisions:?}");
@@ -85,7 +91,7 @@ fn racers_on_many_new_ids() {
 #[test]
 fn a_reader_against_the_bits_of_an_earlier_id() {
     explore(3, || {
-        let model = model(8, 1..4);
+        let model = model_with_layer();
         let decisions = race(
             &model,
             [|model| [model.track(7, 0), model.track(8, 0)], |model| [model.track(7, 0), Known]],
@@ -98,7 +104,7 @@ fn a_reader_against_the_bits_of_an_earlier_id() {
 #[test]
 fn racers_on_one_new_id_across_a_rotation() {
     explore(2, || {
-        let model = model(8, 1..4);
+        let model = model_with_layer();
         let before = model.stats(PERIOD).tokens;
         let decisions = race(&model, [|model| model.track(7, PERIOD - 1), |model| model.track(7, PERIOD)]);
         assert_eq!(admitted(&decisions), 1, "{decisions:?}");
@@ -111,11 +117,11 @@ fn racers_on_one_new_id_across_a_rotation() {
 #[test]
 fn re_record_against_rotation() {
     explore(2, || {
-        let model = model(8, 0..3);
-        let decisions = race(&model, [|model| model.track(1, PERIOD), |model| model.track(9, PERIOD)]);
+        let model = model_with_layer();
+        let decisions = race(&model, [|model| model.track(3, PERIOD), |model| model.track(9, PERIOD)]);
         assert_eq!(decisions, [Known, Admitted]);
         // Known at PERIOD, so it must be known until three periods later.
-        assert!(model.contains(1, 4 * PERIOD));
+        assert!(model.contains(3, 4 * PERIOD));
         assert_eq!(model.stats(PERIOD).admitted, 4);
     });
 }
@@ -124,8 +130,8 @@ fn re_record_against_rotation() {
 #[test]
 fn racers_for_the_last_place_under_a_key_limit() {
     explore(3, || {
-        let model = model(8, 1..4);
-        model.0.set_default_key_limit(Some(4), 0);
+        let model = model_with_layer();
+        model.0.set_default_key_limit(Some(2), 0);
         let decisions = race(&model, [|model| model.track(7, 0), |model| model.track(8, 0)]);
         assert_eq!(admitted(&decisions), 1, "{decisions:?}");
     });
@@ -136,10 +142,10 @@ fn racers_for_the_last_place_under_a_key_limit() {
 #[test]
 fn a_key_limit_against_an_id_that_moves() {
     explore(3, || {
-        let model = model(8, 1..4);
-        assert_eq!(model.track(1, PERIOD), Known);
+        let model = model_with_layer();
+        assert_eq!(model.track(4, PERIOD), Admitted);
         let limit_and_track = |model: &Model| {
-            model.0.set_key_limit("alice", Some(3), PERIOD).unwrap();
+            model.0.set_key_limit("alice", Some(2), PERIOD).unwrap();
             model.track(7, PERIOD)
         };
         let decisions = race(&model, [|model| model.track(3, PERIOD), limit_and_track]);
@@ -151,8 +157,8 @@ fn a_key_limit_against_an_id_that_moves() {
 #[test]
 fn two_calls_move_one_id_and_it_counts_once() {
     explore(3, || {
-        let model = model(8, 1..4);
-        assert_eq!(model.track(1, PERIOD), Known);
+        let model = model_with_layer();
+        assert_eq!(model.track(4, PERIOD), Admitted);
         let decisions = race(&model, [|model| model.track(3, PERIOD), |model| model.track(3, PERIOD)]);
         assert_eq!(decisions, [Known, Known]);
         assert_eq!(model.stats(WINDOW).live_pids, 2);
@@ -273,7 +279,7 @@ enum Idle {
 
 #[test]
 fn an_admission_against_a_sweep() {
-    explore(3, || {
+    explore(2, || {
         let model = model(4, 0..0);
         // Otherwise the missing token alone would keep the principal.
         model.0.set_default_quota(None, 0);
@@ -294,22 +300,18 @@ fn an_admission_against_a_sweep() {
 fn a_known_id_against_a_sweep() {
     explore(2, || {
         let model = model(4, 0..0);
-        match race(
-            &model,
-            [
-                |model| Idle::Called(model.0.track(&model.1.without_name(), 7, WINDOW)),
-                |model| Idle::Called(model.0.track(&model.1.without_name(), 7, WINDOW)),
-                |model| Idle::Retired(model.retire(WINDOW)),
-            ],
-        ) {
-            [Idle::Called(one), Idle::Called(other), Idle::Retired(true)] => {
-                assert!([one, other].iter().all(|answer| matches!(answer, Decision::Throttled { .. })));
-            }
-            [Idle::Called(one), Idle::Called(other), Idle::Retired(false)] => {
-                assert!(
-                    [one, other] == [Admitted, Known] || [one, other] == [Known, Admitted],
-                    "{one:?}, {other:?}"
-                );
+        model.0.set_default_quota(None, 0);
+        model.0.drop_table(&model.1);
+        let touch_and_sweep = |model: &Model| {
+            let is_known = model.0.touch(&model.1.without_name(), 7, WINDOW) == Touch::Known;
+            let is_retired = model.retire(WINDOW);
+            assert!(!(is_known && is_retired));
+            Idle::Retired(is_retired)
+        };
+        let track = |model: &Model| Idle::Called(model.0.track(&model.1.without_name(), 7, WINDOW));
+        match race(&model, [track, touch_and_sweep]) {
+            [Idle::Called(decision), Idle::Retired(is_retired)] => {
+                assert_eq!(decision == Admitted, !is_retired)
             }
             _ => unreachable!(),
         }

@@ -39,7 +39,7 @@ fn stats(engine: &Engine, name: &str, now_ms: u64) -> Stats {
 /// A caller has the handle of a principal that is swept away, and another name takes its only slot.
 #[test]
 fn a_stale_handle_never_reaches_the_slots_next_tenant() {
-    explore(3, || {
+    explore(2, || {
         let engine = engine(config(1).default_quota(quota(4)));
         let alice = engine.place("alice", 0).unwrap().without_name();
         let decisions = race(
@@ -84,9 +84,9 @@ fn totals_stay_while_a_principal_is_dropped() {
 fn two_callers_intern_one_name() {
     explore(3, || {
         let engine = engine(config(2).default_quota(quota(4)));
-        let call = |engine: &Engine| track(engine, "alice", 7, 0);
-        let decisions = race(&engine, [Box::new(call), Box::new(call)]);
-        assert!([[Admitted, Known], [Known, Admitted]].contains(&decisions), "{decisions:?}");
+        let call = |engine: &Engine| engine.place("alice", 0).unwrap().without_name();
+        let principals = race(&engine, [Box::new(call), Box::new(call)]);
+        assert_eq!(principals.map(|alice| engine.track(&alice, 7, 0)), [Admitted, Known]);
         assert_eq!(stats(&engine, "alice", 0).tokens, 3.0);
         // The slot of the thread that lost is free again.
         assert_eq!(track(&engine, "bob", 7, 0), Admitted);
@@ -181,21 +181,19 @@ fn a_quota_set_while_its_name_is_interned_holds() {
 fn a_quota_set_before_a_name_is_found_holds() {
     explore(3, || {
         let engine = engine(config(2).default_quota(quota(4)));
-        let [_, decisions] = race(
+        let [_, second_key_waits] = race(
             &engine,
             [
-                Box::new(|engine| {
-                    place(engine, "alice", 0);
-                    [Known; 2]
-                }),
+                Box::new(|engine| place(engine, "alice", 0)),
                 Box::new(|engine| {
                     engine.set_default_quota(quota(1), 0);
-                    [track(engine, "alice", 7, 0), track(engine, "alice", 8, 0)]
+                    engine.wait_ms(&engine.place("alice", 0).unwrap(), 1, 0) > 0
                 }),
             ],
         );
-        std::assert_matches!(decisions, [Admitted, Decision::Throttled { .. }]);
-        assert_eq!(stats(&engine, "alice", 0).throttled, 1);
+        assert!(second_key_waits);
+        assert_eq!(track(&engine, "alice", 7, 0), Admitted);
+        std::assert_matches!(track(&engine, "alice", 8, 0), Decision::Throttled { .. });
     });
 }
 

@@ -112,6 +112,12 @@ impl Engine {
         (principal.id() != PrincipalId::NONE || self.find_or_add(&principal).is_some()).then_some(principal)
     }
 
+    /// Drops a principal's table with its keys, as if they had expired. That keeps a model small.
+    #[cfg(tollgate_loom)]
+    pub fn drop_table(&self, principal: &Principal) {
+        self.change(principal.id(), |next, _| next.keys.table.take());
+    }
+
     /// Returns whether the principal has a place in the engine: it has brought a key or got a limit
     /// of its own, and no sweep has dropped it since. This is far faster than
     /// [`stats`](Self::stats), and keeps no principal from going idle.
