@@ -39,13 +39,13 @@ IT := $(MAVEN_TEST) verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 # at the same time. ALONE are measurements and long tests, which run one by one at the end.
 TEST_COMPUTES := test-rust
 TEST_WAITS := test-java
-CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers test-rust-long test-loom test-search test-c-all test-pods
-CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-generations test-schedules test-demo
+CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers test-rust-long test-loom test-search test-c test-pods
+CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-schedules test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-walks test-heap-day test-heap-ids test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
 # Parts that no level names, for help-all.
-SINGLE_PARTS := test-c soak rates
+SINGLE_PARTS := test-generations soak rates
 
 # The parts that `make check AREA=NAME` runs, in the same three lanes.
 AREAS := engine library agent heap clients release bench

@@ -66,6 +66,24 @@ jobs:
       - run: rustup update --no-self-update stable
       - run: make ${{ matrix.target }}
 
+  other-versions:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test-generations, test-c-all]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-java@v5
+        with:
+          distribution: temurin
+          java-version: 25
+      - uses: ./.github/actions/tools
+      - run: rustup update --no-self-update stable
+      - run: scripts/check-tools install
+      - run: make ${{ matrix.target }}
+
   quick-start:
     runs-on: ubuntu-24.04
     timeout-minutes: 60
