@@ -5,7 +5,7 @@
 //!
 //! Terms are defined in [`engine`](crate::engine#terms).
 
-use super::principal::PrincipalValue;
+use super::principal::{PrincipalValue, State};
 use super::{Engine, Principal};
 use crate::ring::Window;
 use crate::stats::{Stats, Totals};
@@ -45,9 +45,14 @@ impl Engine {
         let window = self.window(self.time.at(now_ms));
         let read = |id| {
             let known = self.registry.slot(id)?.known();
-            Some(self.copy_of(id)?.stats(known, window))
+            self.retry(id, window.now_ms, |view| {
+                // Check before the slow part, or a flood would make each check fail.
+                let counts = view.counts(known);
+                view.is_consistent().then(|| view.with_false_positive_rate(counts))
+            })
         };
-        self.with_handle(principal, read).unwrap_or_else(|| self.unused(window).stats(0, window))
+        self.with_handle(principal, read)
+            .unwrap_or_else(|| State::of_unpublished(&self.unused(window), window).counts(0))
     }
 
     /// Returns the statistics of all principals together, including dropped ones.
@@ -63,7 +68,8 @@ impl Engine {
         }
         let mut principals = 0;
         for principal in self.principals() {
-            add(&mut sum, &principal.stats(0, window));
+            let state = State::of_unpublished(&principal, window);
+            add(&mut sum, &state.with_false_positive_rate(state.counts(0)));
             principals += 1;
         }
         // The sum may miss a principal that is being dropped. Never report less than before,
@@ -99,7 +105,7 @@ impl Engine {
     /// Adds the counters of a dropped principal to the engine's totals. Call it after the principal
     /// has been removed from the registry, or `totals` could count it twice.
     pub(super) fn keep_counts_of_dropped(&self, principal: &PrincipalValue, window: Window) {
-        let mut stats = principal.stats(0, window);
+        let mut stats = State::of_unpublished(principal, window).counts(0);
         for (dropped, last) in self.dropped_counts.iter().zip(cumulative_counts(&mut stats)) {
             // Release: whoever reads these counts must see the slot emptied, or it would count the
             // principal twice.

@@ -74,22 +74,22 @@ impl Keys {
     }
 
     /// Returns the statistics that describe the stored keys, such as their number and memory. The
-    /// other fields have their default values.
-    pub(crate) fn stats(&self, window: Window) -> Stats {
-        let live_pids = self.live_count(window);
+    /// other fields have their default values. The newest layer has `uncounted` keys beyond its count.
+    pub(crate) fn stats(&self, uncounted: u64, window: Window) -> Stats {
         let layers = self.ring.live(window);
+        let live_pids = self.live_count(window).saturating_add(if layers.is_empty() { 0 } else { uncounted });
         let exact_capacity = self.table().map_or(EXACT_KEYS, Table::capacity);
         let fill = match layers.first() {
-            Some(newest) => self.ring.recorded_in(0) as f64 / newest.info.shape.capacity as f64,
+            Some(newest) => {
+                self.ring.recorded_in(0).saturating_add(uncounted) as f64 / newest.info.shape.capacity as f64
+            }
             None => live_pids as f64 / exact_capacity.max(live_pids) as f64,
         };
-        let passes_all: f64 = layers.iter().map(|layer| 1.0 - layer.false_positive_rate()).product();
         Stats {
             live_pids,
             layers: layers.len() as u64,
             bytes: self.ring.bytes() + self.table().map_or(0, |table| table.bytes(window)),
             fill,
-            false_positive_rate: 1.0 - passes_all,
             ..Stats::default()
         }
     }

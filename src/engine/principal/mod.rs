@@ -35,8 +35,8 @@ use crate::config::{Config, MAX_PRINCIPALS};
 use crate::quota::sources::{Decay, Sources};
 use crate::quota::{Limiter, state::QuotaState, windowed_limiter::SAMPLES_BYTES};
 use crate::ring::Window;
-use crate::sync::{ARC_BYTES, Arc, AtomicU64, Ordering::Relaxed, next_serial};
-use crate::{memory::NameMemory, rate::SlidingSamples, stats::Stats};
+use crate::sync::{ARC_BYTES, Arc, AtomicU64, next_serial};
+use crate::{memory::NameMemory, rate::SlidingSamples};
 
 /// The bytes reserved for a principal, not counting its name and keys. This number must not grow,
 /// or an old snapshot might no longer fit into its memory limit.
@@ -277,24 +277,5 @@ impl PrincipalValue {
     /// includes the slot's earlier principals.
     pub(crate) fn known(&self, of_slot: u64) -> u64 {
         of_slot.wrapping_sub(self.known_before)
-    }
-
-    /// Returns the principal's statistics. `known` is the slot's count of Known answers, which
-    /// includes the slot's earlier principals.
-    pub(crate) fn stats(&self, known: u64, window: Window) -> Stats {
-        let sources_bytes = if self.sources.is_some() { CountedSources::BYTES } else { 0 };
-        let of_keys = self.keys.stats(window);
-        Stats {
-            known: self.known(known),
-            admitted: self.admitted,
-            throttled: self.shared.throttled.load(Relaxed),
-            re_recorded: self.shared.re_recorded.load(Relaxed),
-            ghost_hits: self.shared.ghost_hits.load(Relaxed),
-            bytes: of_keys.bytes + self.shared.memory.bytes() + sources_bytes,
-            rate_per_hour: self.shared.rate.per_hour(window.now_ms, window.window_ms),
-            tokens: self.quota_state.tokens(window.now_ms).unwrap_or(f64::NAN),
-            quota_per_hour: self.quota_state.quota().map_or(f64::NAN, |quota| quota.rate_per_hour()),
-            ..of_keys
-        }
     }
 }

@@ -9,13 +9,14 @@
 
 use super::OwnLimits;
 use super::descriptor::Finished;
-use super::{PrincipalId, PrincipalValue, Shared};
+use super::{CountedSources, PrincipalId, PrincipalValue, Shared};
 use crate::decision::Refusal;
 use crate::engine::keys::{Found, table::FoundGroup, table::Table};
 use crate::engine::name::Label;
 use crate::quota::state::{Payment, QuotaState, Refused};
 use crate::ring::{HashedKey, Layer, Window};
-use crate::sync::Arc;
+use crate::stats::Stats;
+use crate::sync::{Arc, Ordering::Relaxed};
 
 /// A principal as it is at one moment: its published value, plus the small changes since then.
 #[derive(Clone, Copy)]
@@ -132,6 +133,34 @@ impl<'a> State<'a> {
 
     pub(crate) fn live_count(&self) -> u64 {
         self.principal.keys.live_count(self.window).saturating_add(self.finished.keys_in_layer)
+    }
+
+    /// Returns the principal's statistics, except for the false-positive rate. `known` is the slot's
+    /// count of Known answers, which includes the slot's earlier principals.
+    pub(crate) fn counts(&self, known: u64) -> Stats {
+        let (principal, shared, window) = (self.principal, self.shared(), self.window);
+        let sources_bytes = if principal.sources.is_some() { CountedSources::BYTES } else { 0 };
+        let of_keys = principal.keys.stats(self.finished.keys_in_layer, window);
+        let quota_state = self.quota_state();
+        Stats {
+            known: principal.known(known),
+            admitted: principal.admitted.wrapping_add(self.finished.spent.tokens),
+            throttled: shared.throttled.load(Relaxed),
+            re_recorded: shared.re_recorded.load(Relaxed),
+            ghost_hits: shared.ghost_hits.load(Relaxed),
+            bytes: of_keys.bytes + shared.memory.bytes() + sources_bytes,
+            rate_per_hour: shared.rate.per_hour(window.now_ms, window.window_ms),
+            tokens: quota_state.tokens(window.now_ms).unwrap_or(f64::NAN),
+            quota_per_hour: quota_state.quota().map_or(f64::NAN, |quota| quota.rate_per_hour()),
+            ..of_keys
+        }
+    }
+
+    /// Adds the false-positive rate to `counts`. That reads the layers' bits, and takes microseconds.
+    pub(crate) fn with_false_positive_rate(&self, counts: Stats) -> Stats {
+        let layers = self.principal.keys.ring.live(self.window);
+        let passes_all: f64 = layers.iter().map(|layer| 1.0 - layer.false_positive_rate()).product();
+        Stats { false_positive_rate: 1.0 - passes_all, ..counts }
     }
 
     /// Returns the principal's name and its label.
