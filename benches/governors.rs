@@ -19,9 +19,11 @@ pub struct WithDashMap {
 }
 
 impl WithDashMap {
-    pub fn new(per_hour: u32, capacity: usize) -> Self {
+    /// Each tenant may bring `burst` keys. Its next token takes a window, so none comes during a
+    /// row, which would let a refused key pass.
+    pub fn new(burst: u32, capacity: usize) -> Self {
         let hash = FastHash::default();
-        let quota = governor::Quota::per_hour(per_hour.try_into().unwrap());
+        let quota = governor::Quota::with_period(WINDOW).unwrap().allow_burst(burst.try_into().unwrap());
         let active = DashMap::with_capacity_and_hasher(capacity, hash.clone());
         // Touches each page, or the first keys would pay for the memory of all.
         (0..capacity as u64 / 4).for_each(|key| _ = active.insert(key, AtomicU64::new(0)));

@@ -96,8 +96,6 @@ pub fn large_tenants() {
         "Limiter: allow an active key",
         best(&active, PER_TURN, 100, [&mut ours, &mut of_maps, &mut of_governor]),
     );
-    // These use up the tokens that governor has got since the first key.
-    of_governor(&tenants.calls(tenants.keys..tenants.keys + 100));
     let refused = tenants.calls(2 * tenants.keys..3 * tenants.keys);
     print_both(
         "Limiter: refuse a key",
