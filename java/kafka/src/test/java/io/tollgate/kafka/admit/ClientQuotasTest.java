@@ -165,7 +165,8 @@ class ClientQuotasTest extends ProduceRig {
         start("enforce");
         guard.change(Settings.DEFAULTS);
         broker.isTransactional = true;
-        for (int i = 0; i < 5; i++) {
+        // A flood has 1,000 new IDs, and a false positive of the filter does not count.
+        for (int i = 0; i < 6; i++) {
             assertEquals(200, admitted("alice", "sink"));
         }
         assertTrue(lineWith("Tollgate sees a flood").endsWith("reuse producers and transactional IDs"));
