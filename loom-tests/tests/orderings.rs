@@ -302,14 +302,14 @@ fn a_known_id_against_a_sweep() {
         let model = model(4, 0..0);
         model.0.set_default_quota(None, 0);
         model.0.drop_table(&model.1);
-        let touch_and_sweep = |model: &Model| {
-            let is_known = model.0.touch(&model.1.without_name(), 7, WINDOW) == Touch::Known;
+        let look_and_sweep = |model: &Model| {
+            let is_known = model.0.contains(&model.1.without_name(), 7, WINDOW);
             let is_retired = model.retire(WINDOW);
             assert!(!(is_known && is_retired));
             Idle::Retired(is_retired)
         };
         let track = |model: &Model| Idle::Called(model.0.track(&model.1.without_name(), 7, WINDOW));
-        match race(&model, [track, touch_and_sweep]) {
+        match race(&model, [track, look_and_sweep]) {
             [Idle::Called(decision), Idle::Retired(is_retired)] => {
                 assert_eq!(decision == Admitted, !is_retired)
             }

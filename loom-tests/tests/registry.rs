@@ -67,6 +67,8 @@ fn totals_stay_while_a_principal_is_dropped() {
     explore(3, || {
         let engine = engine(config(1));
         assert_eq!(track(&engine, "alice", 7, 0), Admitted);
+        // A reader of a table has a fence, which would hide a missing ordering.
+        engine.drop_table(&engine.intern("alice", 0));
         assert_eq!(engine.totals(0).stats.admitted, 1);
         let admitted = race(
             &engine,
@@ -105,19 +107,18 @@ fn both_slots_come_free(engine: &Engine) {
 fn a_slot_goes_from_sweep_to_intern_whole() {
     explore(3, || {
         let engine = engine(config(2));
-        assert!(place(&engine, "alice", 0) && place(&engine, "carol", WINDOW));
-        let [_, decision] = race(
+        for (name, now_ms) in [("alice", 0), ("carol", WINDOW)] {
+            engine.drop_table(&engine.place(name, now_ms).unwrap());
+        }
+        let [_, has_bob] = race(
             &engine,
             [
-                Box::new(|engine| {
-                    engine.sweep(WINDOW);
-                    Known
-                }),
-                Box::new(|engine| track(engine, "bob", 7, WINDOW)),
+                Box::new(|engine| engine.sweep(WINDOW).principals == 1),
+                Box::new(|engine| place(engine, "bob", WINDOW)),
             ],
         );
         assert!(stats(&engine, "carol", WINDOW).bytes > 0);
-        assert_eq!(stats(&engine, "bob", WINDOW).live_pids, u64::from(decision == Admitted));
+        assert_eq!(stats(&engine, "bob", WINDOW).bytes > 0, has_bob);
         both_slots_come_free(&engine);
     });
 }
@@ -304,7 +305,7 @@ fn a_listed_principal_has_the_quota_that_was_set_before() {
                 Box::new(|engine| _ = place(engine, "alice", 0)),
                 Box::new(|engine| {
                     engine.set_default_quota(quota(1), 0);
-                    assert_eq!(stats(engine, "alice", 0).tokens, 1.0);
+                    assert_ne!(engine.quota_of(&engine.intern("alice", 0)), Some(quota(4)));
                 }),
             ],
         );
@@ -324,7 +325,7 @@ fn a_shared_principal_has_the_quota_that_was_set_before() {
                 Box::new(move |engine| _ = engine.remember(&alice, 7, 0)),
                 Box::new(move |engine| {
                     engine.set_default_quota(quota(1), 0);
-                    assert_eq!(engine.stats(&same, 0).tokens, 1.0);
+                    assert_ne!(engine.quota_of(&same), Some(quota(4)));
                 }),
             ],
         );

@@ -118,6 +118,14 @@ impl Engine {
         self.change(principal.id(), |next, _| next.keys.table.take());
     }
 
+    /// Returns the quota of a principal that has a place. Other readers check their view with a
+    /// fence, which would hide a missing ordering from a model.
+    #[cfg(tollgate_loom)]
+    #[must_use]
+    pub fn quota_of(&self, principal: &Principal) -> Option<Option<crate::Quota>> {
+        self.with_handle(principal, |id| self.view(id, |view| view.quota_state().quota()))
+    }
+
     /// Returns whether the principal has a place in the engine: it has brought a key or got a limit
     /// of its own, and no sweep has dropped it since. This is far faster than
     /// [`stats`](Self::stats), and keeps no principal from going idle.
