@@ -117,8 +117,11 @@ fn a_slot_goes_from_sweep_to_intern_whole() {
                 Box::new(|engine| place(engine, "bob", WINDOW)),
             ],
         );
+        // A name with its own quota takes any slot that the stack offers, even in a full engine.
+        engine.set_quota("dave", quota(2), WINDOW).unwrap();
         assert!(stats(&engine, "carol", WINDOW).bytes > 0);
         assert_eq!(stats(&engine, "bob", WINDOW).bytes > 0, has_bob);
+        engine.clear_quota("dave", WINDOW);
         both_slots_come_free(&engine);
     });
 }
