@@ -45,8 +45,8 @@ const ENGINE: Type = Type {
         (C, "snapshot_new", "snapshot"),
         (Java, "write_snapshot", "save"),
     ],
-    // `pin` lends a borrow, `place` is for tests, and the other languages keep their own config.
-    own: &["pin", "place", "config"],
+    // `pin` lends a borrow, and the other languages keep their own config. The rest is for tests.
+    own: &["pin", "config", "place", "drop_table", "quota_of"],
 };
 
 const FILTER: Type = Type {
