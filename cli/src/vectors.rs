@@ -1,5 +1,5 @@
-//! Reads the tables in tests/vectors. Each holds a formula of the agent and its copy in this tool to
-//! the same numbers.
+//! Reads the tables in tests/vectors. Each holds a formula of the agent and its copy in this tool
+//! to the same numbers.
 
 /// Returns a table's rows, without its header and comments. Panics if it has none.
 pub fn rows<const COLUMNS: usize>(table: &str) -> Vec<[&str; COLUMNS]> {

@@ -5,8 +5,8 @@
 //! 1. Java passes a handle only to a native *instance* method of its owner. `NativeHandles.java`
 //!    gives it to no other object, not even to a copy.
 //! 2. The JVM keeps the receiver of a native method reachable until that method returns.
-//! 3. An object is freed only once its owner is unreachable: by `NativeHandles.free` after a phantom
-//!    reference has said so, or when the JVM unloads the library.
+//! 3. An object is freed only once its owner is unreachable: by `NativeHandles.free` after a
+//!    phantom reference has said so, or when the JVM unloads the library.
 //!
 //! The exception is a config. `TollgateConfig.java` creates one, passes it to one static method on
 //! the same thread, and then frees it.
@@ -37,8 +37,9 @@ impl<'call, T: Sync> Handle<'call, T> {
     /// Returns the object, which lives at least until the native method returns.
     #[inline(always)]
     pub(super) fn get(self) -> JavaResult<&'call T> {
-        // SAFETY: the Java class that declares the method has got the handle from `into_handle::<T>`,
-        // and the top of this file says why nobody frees the object during the call.
+        // SAFETY: the Java class that declares the method has got the handle from
+        // `into_handle::<T>`, and the top of this file says why nobody frees the object during the
+        // call.
         match unsafe { borrow(self.0 as *const T) } {
             Some(object) => Ok(object),
             None => Err(JavaException::NoObject),

@@ -1,8 +1,8 @@
 //! Each snapshot of an engine must give the answers that its folder's answers.txt has.
 //!
 //! A snapshot's name ends in the time of the restore, in milliseconds. Most have four principals
-//! and an overflow: one with several layers, one with a few listed keys, one with its own quota, and one
-//! whose sources share a quota.
+//! and an overflow: one with several layers, one with a few listed keys, one with its own quota,
+//! and one whose sources share a quota.
 
 use crate::compat;
 use std::fmt::Write;

@@ -74,7 +74,8 @@ impl Keys {
     }
 
     /// Returns the statistics that describe the stored keys, such as their number and memory. The
-    /// other fields have their default values. The newest layer has `uncounted` keys beyond its count.
+    /// other fields have their default values. `uncounted` is the number of keys that the newest
+    /// layer has got since this value was published.
     pub(crate) fn stats(&self, uncounted: u64, window: Window) -> Stats {
         let layers = self.ring.live(window);
         let live_pids = self.live_count(window).saturating_add(if layers.is_empty() { 0 } else { uncounted });

@@ -135,8 +135,8 @@ impl<'a> State<'a> {
         self.principal.keys.live_count(self.window).saturating_add(self.finished.keys_in_layer)
     }
 
-    /// Returns the principal's statistics, except for the false-positive rate. `known` is the slot's
-    /// count of Known answers, which includes the slot's earlier principals.
+    /// Returns the principal's statistics, except for the false-positive rate. `known` is the
+    /// slot's count of Known answers, which includes the slot's earlier principals.
     pub(crate) fn counts(&self, known: u64) -> Stats {
         let (principal, shared, window) = (self.principal, self.shared(), self.window);
         let sources_bytes = if principal.sources.is_some() { CountedSources::BYTES } else { 0 };
@@ -156,7 +156,8 @@ impl<'a> State<'a> {
         }
     }
 
-    /// Adds the false-positive rate to `counts`. That reads the layers' bits, and takes microseconds.
+    /// Adds the false-positive rate to `counts`. That reads the layers' bits, and takes
+    /// microseconds.
     pub(crate) fn with_false_positive_rate(&self, counts: Stats) -> Stats {
         let layers = self.principal.keys.ring.live(self.window);
         let passes_all: f64 = layers.iter().map(|layer| 1.0 - layer.false_positive_rate()).product();

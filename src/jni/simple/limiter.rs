@@ -97,8 +97,8 @@ native_methods! {
         limiter.get().map(Closable::close)
     }
 
-    /// Makes one of the calls of [`operation`] about a key. An insert returns the result of [`pack`].
-    /// The others return 1 for `true`.
+    /// Makes one of the calls of [`operation`] about a key. An insert returns the result of
+    /// [`pack`]. The others return 1 for `true`.
     fn one(
         env, limiter: Object<KeyLimiter>, operation: jint,
         tenant_bytes: JByteArray, tenant: jlong, t0: u64, t1: u64, t2: u64, t3: u64, t4: u64,

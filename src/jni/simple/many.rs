@@ -89,7 +89,8 @@ native_methods! {
                 for (word, &answer) in packed.iter_mut().zip(more) {
                     *word = limiter::pack(answer);
                 }
-                // SAFETY: Java has made the array with `count` elements, and each key gets one answer.
+                // SAFETY: Java has made the array with `count` elements, and each key gets one
+                // answer.
                 unsafe { write_longs(env, &answers, answered, packed) };
             }
             answered += more.len() as jint;

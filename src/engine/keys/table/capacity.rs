@@ -66,7 +66,8 @@ pub(crate) fn prepaid_table_bytes(prepaid_keys: u64, window: Window) -> u64 {
 /// Returns the bytes that a table must reserve itself if its pages take `page_bytes`. Returns 0 if
 /// the prepaid bytes suffice.
 pub(super) fn bytes_beyond_prepaid(page_bytes: u64, prepaid_bytes: u64, window: Window) -> u64 {
-    // A `TableMemory` takes 32 bytes more. The counts make up for that, because they are prepaid too.
+    // A `TableMemory` takes 64 bytes, but this number must not grow, or an old snapshot might no
+    // longer fit. The counts are both prepaid and reserved below, which covers the difference.
     const RESERVATION_BYTES: u64 = 32;
     match page_bytes.saturating_sub(prepaid_bytes) {
         0 => 0,

@@ -126,7 +126,10 @@ public final class ProducerIdQuotaManagerCache implements AutoCloseable {
         return !Decision.isAdmitted(decision) || hasOthers && engine.contains(others, keyAmongOthers(owner, pid), now);
     }
 
-    /** Returns a principal's identity. For the usual type, that is its name, which is found fastest. */
+    /**
+     * Returns a principal's key in the map of owners. For the usual type, that is just its name,
+     * because a string needs no allocation and knows its hash.
+     */
     private static Object ownerKey(KafkaPrincipal principal) {
         return KafkaPrincipal.USER_TYPE.equals(principal.getPrincipalType())
                 ? principal.getName()

@@ -87,7 +87,9 @@ public final class Keeper {
         heap.thread().start(() -> ForcedPacking.shorten(tick(), heap.planner().policy()));
     }
 
-    /** Runs one pass of the background thread, and returns the milliseconds until the next is due. */
+    /**
+     * Runs one pass of the background thread, and returns the milliseconds until the next is due.
+     */
     public long tick() {
         return tick.run();
     }

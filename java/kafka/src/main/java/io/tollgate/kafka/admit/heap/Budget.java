@@ -14,8 +14,8 @@ public interface Budget {
     Parts parts();
 
     /**
-     * Registers the budget's JMX attributes for a broker. The broker joins the budget only in {@link
-     * BudgetMember#start}.
+     * Registers the budget's JMX attributes for a broker. The broker joins the budget only in
+     * {@link BudgetMember#start}.
      *
      * @param adapter the access to the broker, or null if its Kafka version does not support the
      *     heap budget. All requests then pass

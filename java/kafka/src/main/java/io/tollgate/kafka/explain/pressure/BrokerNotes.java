@@ -33,7 +33,9 @@ public final class BrokerNotes {
                 .orElse("nothing yet");
     }
 
-    /** Returns how many new producer IDs a user has created, or an empty string if that is unknown. */
+    /**
+     * Returns how many new producer IDs a user has created, or an empty string if that is unknown.
+     */
     String newIds(String user) {
         return all.stream()
                 .map(broker -> broker.newIds.apply(user))

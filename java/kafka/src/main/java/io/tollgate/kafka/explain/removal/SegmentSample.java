@@ -22,8 +22,8 @@ final class SegmentSample {
 
     /**
      * The epoch from which a batch is not taken for its producer's first. With transaction.version
-     * 2, each transaction raises the epoch and begins at sequence 0. So the sample misses a producer
-     * that reaches a partition only after this many transactions.
+     * 2, each transaction raises the epoch and begins at sequence 0. So the sample misses a
+     * producer that reaches a partition only after this many transactions.
      */
     private static final int OLD_EPOCH = 16;
 

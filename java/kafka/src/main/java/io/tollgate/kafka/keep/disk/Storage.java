@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 
 /**
- * The agent's files on the broker's disks: the store, the snapshots with their packed files, and the
- * note of what the broker needs the agent for. This class puts their parts together, and hands each
- * event to those parts that it concerns.
+ * The agent's files on the broker's disks: the store, the snapshots with their packed files, and
+ * the note of what the broker needs the agent for. This class puts their parts together, and hands
+ * each event to those parts that it concerns.
  */
 public final class Storage {
     private final DiskSpace space;

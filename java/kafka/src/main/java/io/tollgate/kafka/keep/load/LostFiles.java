@@ -6,7 +6,9 @@ import io.tollgate.kafka.keep.state.LostFile;
 import io.tollgate.kafka.keep.state.TrackedLog;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Reports each packed file that a load could not use, and counts the entries that this has cost. */
+/**
+ * Reports each packed file that a load could not use, and counts the entries that this has cost.
+ */
 final class LostFiles {
 
     private final KeepListener listener;

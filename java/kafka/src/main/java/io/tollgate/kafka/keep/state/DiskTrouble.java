@@ -2,7 +2,9 @@ package io.tollgate.kafka.keep.state;
 
 /** What the agent has failed to do on a disk. */
 public enum DiskTrouble {
-    /** A log directory could not be listed, so files of an earlier run's store may be left in it. */
+    /**
+     * A log directory could not be listed, so files of an earlier run's store may be left in it.
+     */
     UNLISTED,
     /** Packed entries could not move to a log directory, so they stay in the heap. */
     UNMOVED,
@@ -10,7 +12,9 @@ public enum DiskTrouble {
     UNFLAGGED,
     /** A file that says what the broker needs the agent for could not be updated. */
     UNNOTED,
-    /** The packed files in a log's directory could not be renamed, out of reach of Kafka's cleanup. */
+    /**
+     * The packed files in a log's directory could not be renamed, out of reach of Kafka's cleanup.
+     */
     UNRENAMED,
     /** The packed files in a log's directory could not be synced. */
     UNSYNCED,

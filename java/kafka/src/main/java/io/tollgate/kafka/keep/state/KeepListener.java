@@ -8,8 +8,8 @@ import java.nio.file.Path;
 
 /**
  * Hears what happens to producer state, and what the agent does with it. Together with the {@link
- * Plan}, it is all that the code which keeps entries tells the code which refuses clients and writes
- * log lines.
+ * Plan}, it is all that the code which keeps entries tells the code which refuses clients and
+ * writes log lines.
  *
  * <p>Each call comes on the thread that caused it, which may hold a log's lock. So a listener takes
  * no log's lock, except in {@link #sampled} and {@link #ticked}. Nothing that it does or returns
@@ -94,7 +94,9 @@ public interface KeepListener {
      */
     void dependenceChecked(boolean depends);
 
-    /** The broker depends on the agent, but was started in a way in which no start can check that. */
+    /**
+     * The broker depends on the agent, but was started in a way in which no start can check that.
+     */
     void dependsWithoutStartCheck();
 
     /**
@@ -111,6 +113,8 @@ public interface KeepListener {
     /** A packed file is lost, and Kafka replays the log from an older snapshot at this offset. */
     void rebuilt(LostFile lost, long fromOffset);
 
-    /** A packed file is lost, and up to this many entries with it. With 0, a replay has found all. */
+    /**
+     * A packed file is lost, and up to this many entries with it. With 0, a replay has found all.
+     */
     void forgot(LostFile lost, long entries);
 }
