@@ -9,7 +9,7 @@
 //! the slice has. Then the JVM throws nothing.
 
 use jni::EnvUnowned;
-use jni::objects::{JBooleanArray, JByteArray, JDoubleArray, JLongArray};
+use jni::objects::{JBooleanArray, JByteArray, JCharArray, JDoubleArray, JLongArray};
 use jni::sys::{jint, jlong};
 use std::mem::MaybeUninit;
 
@@ -53,6 +53,7 @@ macro_rules! writer {
 }
 
 reader!(read_bytes, JByteArray<'_>, u8, GetByteArrayRegion);
+reader!(read_chars, JCharArray<'_>, u16, GetCharArrayRegion);
 reader!(read_longs, JLongArray<'_>, u64, GetLongArrayRegion);
 writer!(write_longs, JLongArray<'_>, jlong, SetLongArrayRegion);
 writer!(write_doubles, JDoubleArray<'_>, f64, SetDoubleArrayRegion);

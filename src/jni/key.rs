@@ -62,7 +62,8 @@ impl KeyBuffer {
         if array.is_null() {
             return Ok(&[]);
         }
-        let room = if length <= STACK_BYTES { &mut self.stack[..length] } else { self.on_heap(length)? };
+        let room =
+            if length <= STACK_BYTES { &mut self.stack[..length] } else { reserve(&mut self.heap, length)? };
         // SAFETY: the array is not null, and Java has passed its length.
         Ok(unsafe { read_bytes(env, array, 0, room) })
     }
@@ -78,12 +79,14 @@ impl KeyBuffer {
     ) -> JavaResult<&str> {
         Ok(str::from_utf8(self.bytes(env, array, length, words)?).expect("Java passes UTF-8"))
     }
+}
 
-    #[cold]
-    fn on_heap(&mut self, length: usize) -> JavaResult<&mut [MaybeUninit<u8>]> {
-        let failed =
-            |_| JavaException::OutOfMemory(format!("the system has no memory for a key of {length} bytes"));
-        self.heap.try_reserve_exact(length).map_err(failed)?;
-        Ok(&mut self.heap.spare_capacity_mut()[..length])
-    }
+/// Returns room for `length` elements of keys in `heap`, which must be empty.
+#[cold]
+pub(super) fn reserve<T>(heap: &mut Vec<T>, length: usize) -> JavaResult<&mut [MaybeUninit<T>]> {
+    heap.try_reserve_exact(length).map_err(|_| {
+        let bytes = length * size_of::<T>();
+        JavaException::OutOfMemory(format!("the system has no memory for {bytes} bytes of keys"))
+    })?;
+    Ok(&mut heap.spare_capacity_mut()[..length])
 }

@@ -7,6 +7,7 @@ mod limiter;
 mod many;
 mod tenant_limits;
 mod tenant_usage;
+mod text;
 
 use super::boundary::{JavaException, JavaResult, with_original_value};
 use super::closable::Closable;

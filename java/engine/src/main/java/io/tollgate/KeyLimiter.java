@@ -110,7 +110,7 @@ public final class KeyLimiter extends NativeObject {
      * between.
      *
      * @throws NullPointerException if a key is null. Nothing is checked then
-     * @throws IllegalArgumentException if the keys have 2 GiB or more together
+     * @throws IllegalArgumentException if the keys' lengths add up to 2^31 or more
      */
     public Result[] checkMany(String tenant, List<String> keys) {
         return checkMany(KeyBytes.of(tenant), keys);
@@ -169,7 +169,9 @@ public final class KeyLimiter extends NativeObject {
                 tenantBytes,
                 tenant,
                 keys.bytes(),
-                keys.byteCount(),
+                keys.chars(),
+                keys.size(),
+                keys.longest(),
                 keys.numbers(),
                 keys.count(),
                 ClockReading.of(clock),
@@ -1027,7 +1029,9 @@ public final class KeyLimiter extends NativeObject {
             byte[] tenantBytes,
             long tenant,
             byte[] keyBytes,
-            int byteCount,
+            char[] keyChars,
+            int size,
+            int longest,
             long[] numbers,
             int count,
             long nowMs,

@@ -115,7 +115,7 @@ public final class LayeredBloomFilter extends NativeObject {
      * The keys share the work of a call. Calls of other threads may come in between.
      *
      * @throws NullPointerException if a key is null. Nothing is inserted then
-     * @throws IllegalArgumentException if the keys have 2 GiB or more together
+     * @throws IllegalArgumentException if the keys' lengths add up to 2^31 or more
      */
     public boolean[] insertMany(List<String> keys) {
         return many(Operation.INSERT, ManyKeys.of(keys));
@@ -152,7 +152,9 @@ public final class LayeredBloomFilter extends NativeObject {
                 openHandle(),
                 operation == Operation.INSERT,
                 keys.bytes(),
-                keys.byteCount(),
+                keys.chars(),
+                keys.size(),
+                keys.longest(),
                 keys.numbers(),
                 keys.count(),
                 ClockReading.of(clock),
@@ -342,7 +344,9 @@ public final class LayeredBloomFilter extends NativeObject {
             long handle,
             boolean inserts,
             byte[] keyBytes,
-            int byteCount,
+            char[] keyChars,
+            int size,
+            int longest,
             long[] numbers,
             int count,
             long nowMs,

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -31,6 +33,37 @@ class KeyBytesTest {
                 assertEquals(1, limiter.usage(key).activeKeys(), "length " + length);
                 assertFalse(limiter.check(key, new byte[length + 1]).isAllowed());
             });
+        }
+    }
+
+    /** The JDK encodes the string of a single call, and Rust those of a call with many. */
+    @Test
+    void a_string_is_the_same_key_alone_and_among_many() {
+        // The first and the last char of each length in UTF-8, and of each half of a pair.
+        char[] edges = {0, '?', 0x7f, 0x80, 0xff, 0x100, 0x7ff, 0x800, 0xd7ff, 0xd800, 0xdbff, 0xdc00, 0xdfff, 0xffff};
+        Random random = new Random(1);
+        List<String> texts = new ArrayList<>();
+        for (char first : edges) {
+            for (char second : edges) {
+                lengths().forEach(length -> {
+                    StringBuilder text = new StringBuilder("a".repeat(length));
+                    texts.add(text.insert(random.nextInt(length + 1), "" + first + second)
+                            .toString());
+                });
+            }
+            lengths().forEach(length -> texts.add(String.valueOf(first).repeat(length)));
+        }
+        try (var filter = LayeredBloomFilter.create(100_000, Duration.ofHours(1), 0.000001);
+                var limiter = KeyLimiter.builder().keyLimit(100_000).build()) {
+            filter.insertMany(texts);
+            for (int i = 0; i < texts.size(); i++) {
+                String text = texts.get(i);
+                assertTrue(filter.contains(text), "text " + i);
+                // Alone in its list, a string gets no spare room from a longer one.
+                limiter.checkMany("tenant", List.of(text));
+                assertTrue(limiter.isActive("tenant", text), "text " + i);
+            }
+            assertEquals(Set.copyOf(texts).size(), limiter.usage("tenant").activeKeys());
         }
     }
 

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -148,6 +149,9 @@ class LayeredBloomFilterTest {
             byte[][] huge = new byte[2048][];
             Arrays.fill(huge, new byte[1 << 20]);
             assertBad("the keys have 2147483648 bytes", () -> seen.insertMany(huge));
+            assertThrows(NullPointerException.class, () -> seen.insertMany(Arrays.asList("", null)));
+            List<String> longTexts = Collections.nCopies(2048, "a".repeat(1 << 20));
+            assertBad("the keys have 2147483648 chars", () -> seen.insertMany(longTexts));
             assertArrayEquals(new boolean[] {true, false}, seen.insertMany(List.of("", "")));
             assertFalse(seen.contains(0));
         }
