@@ -34,13 +34,15 @@ MAVEN_TEST := scripts/must-select scripts/maven
 # Runs classes of java/it or java/measure, with the modules that they need.
 IT := $(MAVEN_TEST) verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 
-# The parts of the three levels: `make test`, `make test-ci` and `make test-all`. Each is a target
+# The parts of `make test`, `make test-ci`, `make test-ci-long` and `make test-all`. Each is a target
 # below. COMPUTES are parts that keep the processors busy. WAITS mostly wait for brokers, so they run
 # at the same time. ALONE are measurements and long tests, which run one by one at the end.
 TEST_COMPUTES := test-rust
 TEST_WAITS := test-java
-CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers test-rust-long test-loom test-search test-c test-pods
-CI_WAITS := lib cli test-compat test-library test-cluster-ci test-java-rest test-schedules test-demo
+CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers test-rust-long test-loom
+CI_WAITS := lib cli test-compat test-c test-pods
+LONG_COMPUTES := test-search
+LONG_WAITS := test-library test-cluster-ci test-java-rest test-schedules test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-walks test-heap-day test-heap-ids test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
@@ -73,7 +75,7 @@ help:
 help-all:
 	@$(DESCRIBE) Makefile
 	@printf '\nParts of the tests, each a target of its own\n'
-	@printf '%s\n' $(sort $(SINGLE_PARTS) $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
+	@printf '%s\n' $(sort $(SINGLE_PARTS) $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(LONG_COMPUTES) $(LONG_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
 
 ## Every day
 
@@ -87,9 +89,13 @@ test: ## The library, the tool, and the agent on real brokers, in 10 to 20 minut
 	@scripts/check-tools
 	@$(call parts,$(TEST_COMPUTES),$(TEST_WAITS))
 
-test-ci: ## What CI runs after that, with more tools
+test-ci: ## What CI runs after that: the linters, the two promises, loom and C
 	@scripts/check-tools ci
 	@$(call parts,$(CI_COMPUTES),$(CI_WAITS))
+
+test-ci-long: ## CI's second job: the longer tests on real brokers and clusters, and the search for races
+	@scripts/check-tools ci
+	@$(call parts,$(LONG_COMPUTES),$(LONG_WAITS))
 
 # The Rust tests run at a low priority while brokers keep the processors busy for hours. So each test
 # program gets four hours, instead of the usual limit of scripts/time-limit.

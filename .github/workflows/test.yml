@@ -1,4 +1,4 @@
-# Runs .ci/run, checks the dependencies' licences, and runs the engine's tests on macOS.
+# Runs both jobs of .ci/run, checks the dependencies' licences, and runs the engine's tests on macOS.
 #
 # Checked with actionlint only: this file has never run on GitHub's runners, and no test has ever
 # run on macOS.
@@ -20,6 +20,10 @@ jobs:
   linux:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        job: ['', long]
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-java@v5
@@ -31,11 +35,11 @@ jobs:
       - run: rustup default 1.100.1 && rustup component add clippy rustfmt
       # Tests mount a small disk for a broker in a user namespace, which Ubuntu forbids by default.
       - run: sudo sysctl -w kernel.apparmor_restrict_unprivileged_userns=0
-      - run: .ci/run
+      - run: .ci/run ${{ matrix.job }}
       - uses: actions/upload-artifact@v6
         if: failure()
         with:
-          name: logs
+          name: logs-${{ strategy.job-index }}
           path: |
             target/test
             java/*/target/*-reports
