@@ -304,7 +304,7 @@ mod tests {
                 "small_entry" => smallest_entry_bytes(heap),
                 "open_transaction" => Budget::new(heap, Settings::DEFAULT).open_bytes(1),
                 "packed_entry" => PACKED_ENTRY_BYTES,
-                // The tests of `IdTable` check these.
+                // The tests of `IdTable` and `IdRoom` check these.
                 "transactional_id" | "partition_of_transaction" | "packed_transactional_id" => continue,
                 _ => panic!("{name}"),
             };

@@ -122,7 +122,7 @@ fn the_latest_record_of_an_id_counts_in_each_partition_that_the_broker_may_lead(
     assert_eq!((said.status, &said.ids["fits"]), (Some(0), &Value::Null));
     said.assert_says(&["also loads 5 transactional IDs"]);
     assert_eq!(advise(&log, "", &["--heap", "31G"]).ids["heap_bytes"], bytes);
-    assert_eq!(advise(&log, "", &["--heap", "32G"]).ids["heap_bytes"], bytes * 6 / 5);
+    assert_eq!(advise(&log, "", &["--heap", "32G"]).ids["heap_bytes"], bytes * 7 / 5);
 }
 
 #[test]

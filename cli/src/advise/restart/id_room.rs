@@ -35,9 +35,10 @@ pub fn least_heap(too_small: u64, fits: impl Fn(u64) -> bool) -> u64 {
     enough * MIB
 }
 
-/// The size in this heap of what takes `bytes` with compressed pointers.
+/// The size in this heap of what takes `bytes` with compressed pointers. An ID itself grows the
+/// most, by two fifths.
 pub fn size_in(heap: u64, bytes: u64) -> u64 {
-    if heap >= WIDE_POINTERS_FROM { bytes + bytes / 5 } else { bytes }
+    if heap >= WIDE_POINTERS_FROM { bytes + bytes * 2 / 5 } else { bytes }
 }
 
 /// The most that the IDs take while they load.
@@ -125,7 +126,15 @@ impl IdRoom<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::advise::scan::id_table::ID_BYTES;
     use crate::vectors::{number, rows};
+
+    #[test]
+    fn an_id_with_wide_pointers_takes_what_it_takes_in_the_agent() {
+        let sizes = rows(include_str!("../../../../tests/vectors/sizes.csv"));
+        let bytes = size_in(WIDE_POINTERS_FROM, ID_BYTES);
+        assert!(sizes.contains(&["transactional_id", "8", &bytes.to_string()]), "{bytes}");
+    }
 
     #[test]
     fn the_ids_need_the_heap_that_the_agent_asks_for() {
