@@ -18,7 +18,7 @@ fn allocated() -> u64 {
 }
 
 #[test]
-#[ignore = "up to half a minute; make test-rust-long runs it"]
+#[ignore = "up to a minute; make test-rust-long runs it"]
 fn long_the_bytes_counted_are_those_allocated() {
     let _alone = ALONE.lock().unwrap();
     let quota = |per_hour| Some(Quota::per_hour(per_hour, 1.0).unwrap());
@@ -26,6 +26,9 @@ fn long_the_bytes_counted_are_those_allocated() {
     // High enough that nobody is throttled.
     fill("a token bucket", Limiter::TokenBucket, quota(1e9));
     fill("a window", Limiter::Windowed, quota(1e9));
+    // This comes last, and is no test of its own, because it has only a kilobyte to spare. The test
+    // harness allocates more than that while it starts its threads.
+    names_that_come_and_go_leave_no_memory_behind();
 }
 
 #[test]
@@ -210,19 +213,16 @@ fn fill(kind: &str, limiter: Limiter, quota: Option<Quota>) {
 }
 
 /// A million names in all: each round's names are swept away before the next round.
-#[test]
-#[ignore = "up to half a minute; make test-rust-long runs it"]
-fn long_names_that_come_and_go_leave_no_memory_behind() {
+fn names_that_come_and_go_leave_no_memory_behind() {
     const THREADS: u64 = 32;
     const ROUNDS: u64 = 100;
     const NAMES: u64 = 310;
     const ROUND_MS: u64 = 2 * 3_600_000;
-    let _alone = ALONE.lock().unwrap();
     let before = allocated();
     let engine = Engine::new(Config::builder().seed(1).max_principals(10_000).build().unwrap());
     let together = Barrier::new(THREADS as usize);
     std::thread::scope(|scope| {
-        for thread in 0..THREADS {
+        let start = |thread| {
             let (engine, together) = (&engine, &together);
             scope.spawn(move || {
                 for round in 0..ROUNDS {
@@ -235,8 +235,11 @@ fn long_names_that_come_and_go_leave_no_memory_behind() {
                     }
                     together.wait();
                 }
-            });
-        }
+            })
+        };
+        // A scope does not wait until its threads have freed their own memory, but `join` does.
+        let threads: Vec<_> = (0..THREADS).map(start).collect();
+        threads.into_iter().for_each(|thread| thread.join().unwrap());
     });
     let (counted, real) = (engine.totals(0).memory_bytes, allocated() - before);
     println!("{counted} bytes counted, {real} allocated");
