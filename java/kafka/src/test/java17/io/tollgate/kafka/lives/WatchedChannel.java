@@ -8,6 +8,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
@@ -24,6 +25,16 @@ final class WatchedChannel extends FileChannel {
         this.disk = disk;
     }
 
+    /**
+     * Returns the file's present name. Kafka renames a cleaned segment while it is open, and writes
+     * to it again if a truncation makes it the active one.
+     */
+    private Path name() {
+        String opened = file.toString();
+        boolean isRenamed = (opened.endsWith(".log.cleaned") || opened.endsWith(".log.swap")) && !Files.exists(file);
+        return isRenamed ? Path.of(opened.substring(0, opened.lastIndexOf('.'))) : file;
+    }
+
     private FileChannel toRead() throws IOException {
         if (disk != null && disk.fault != null) {
             disk.before(Call.READ, file);
@@ -33,8 +44,8 @@ final class WatchedChannel extends FileChannel {
 
     private FileChannel toWrite(long endPosition) throws IOException {
         if (disk != null) {
-            disk.before(Call.WRITE, file);
-            disk.willWrite(file, real.size(), endPosition);
+            disk.before(Call.WRITE, name());
+            disk.willWrite(name(), real.size(), endPosition);
         }
         return real;
     }
@@ -42,16 +53,16 @@ final class WatchedChannel extends FileChannel {
     @Override
     public void force(boolean withMetadata) throws IOException {
         if (disk != null) {
-            disk.before(Call.SYNC, file);
-            disk.synced(file);
+            disk.before(Call.SYNC, name());
+            disk.synced(name());
         }
     }
 
     @Override
     public FileChannel truncate(long size) throws IOException {
         if (disk != null) {
-            disk.before(Call.WRITE, file);
-            disk.truncated(file, size);
+            disk.before(Call.WRITE, name());
+            disk.truncated(name(), size);
         }
         real.truncate(size);
         return this;
