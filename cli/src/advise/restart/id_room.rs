@@ -35,8 +35,8 @@ pub fn least_heap(too_small: u64, fits: impl Fn(u64) -> bool) -> u64 {
     enough * MIB
 }
 
-/// The size in this heap of what takes `bytes` with compressed pointers. An ID itself grows the
-/// most, by two fifths.
+/// The size in this heap of what takes `bytes` with compressed pointers. Wide pointers add two
+/// fifths to an ID, and less to its name and its partitions, so this errs on the large side.
 pub fn size_in(heap: u64, bytes: u64) -> u64 {
     if heap >= WIDE_POINTERS_FROM { bytes + bytes * 2 / 5 } else { bytes }
 }
