@@ -2,7 +2,7 @@ import io.tollgate.*;
 
 class Demo {
     public static void main(String[] arguments) {
-        var config = TollgateConfig.builder().defaultQuota(2, 1.0).monotonicClock(true).build();
+        var config = TollgateConfig.builder().defaultQuota(2, 1.0).build();
         try (var engine = Tollgate.create(config)) {
             Principal alice = engine.intern("alice", 0);
             for (long nowMs : new long[] {0, 7_200_000}) {

@@ -1,7 +1,7 @@
 use tollgate::{Config, Decision, Engine, Quota};
 
 fn main() -> Result<(), tollgate::ConfigError> {
-    let config = Config::builder().default_quota(Some(Quota::per_hour(2.0, 1.0)?)).monotonic_clock(true);
+    let config = Config::builder().default_quota(Some(Quota::per_hour(2.0, 1.0)?));
     let engine = Engine::new(config.build()?);
     let alice = engine.intern("alice", 0);
     for now_ms in [0, 7_200_000] {

@@ -1,5 +1,5 @@
 fn main() -> Result<(), tollgate::ConfigError> {
-    let window = std::time::Duration::from_secs(3600);
+    let window = std::time::Duration::from_hours(1);
     let seen = tollgate::LayeredBloomFilter::new(1_000_000, window, 0.001)?; // keys, false-positive rate
     assert!(seen.insert("order-17")); // new
     assert!(seen.contains("order-17"));

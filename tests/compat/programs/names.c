@@ -39,7 +39,10 @@ int main(void) {
     (void)tollgate_dispatch_estimator_record_push; (void)tollgate_dispatch_estimator_entries_to_read;
     (void)tollgate_bloom_filter_insert_many; (void)tollgate_bloom_filter_contains_many;
     (void)tollgate_bloom_filter_new_with; (void)tollgate_key_limiter_check_many;
-    (void)tollgate_decision_retry_after_ms;
+    (void)tollgate_decision_retry_after_ms; (void)tollgate_has_place; (void)tollgate_engine_save;
+    (void)tollgate_key_limiter_insert_many; (void)tollgate_config_set_clock_kind;
+    (void)tollgate_key_limiter_config_set_clock_kind;
+    (void)TOLLGATE_CLOCK_KIND_REAL; (void)TOLLGATE_CLOCK_KIND_EVENT_TIME;
     (void)TOLLGATE_NO_KEY_LIMIT; (void)TOLLGATE_MAX_TIME_MS; (void)TOLLGATE_KIND_FAULT;
     (void)TOLLGATE_REASON_OVERFLOW;
 }

@@ -4,6 +4,9 @@
 //! [ConfigBuilder::default_quota] [ConfigBuilder::limiter] [ConfigBuilder::max_throttle_ms]
 //! [ConfigBuilder::false_positive_rate] [ConfigBuilder::max_principals]
 //! [ConfigBuilder::max_memory_bytes] [ConfigBuilder::monotonic_clock] [ConfigBuilder::seed]
+//! [ConfigBuilder::clock_kind]
+//!
+//! [ClockKind::Real] [ClockKind::EventTime]
 //!
 //! [Config::size_of_filter] [Config::memory_for_keys]
 //!
@@ -17,7 +20,7 @@
 //! [Engine::clear_key_limit] [Engine::set_default_key_limit] [Engine::key_limit]
 //! [Engine::set_quota] [Engine::clear_quota] [Engine::set_default_quota] [Engine::stats]
 //! [Engine::totals] [Engine::sources] [Engine::ignored_sources] [Engine::refused_for_memory]
-//! [Engine::sweep]
+//! [Engine::sweep] [Engine::has_place] [Engine::save]
 //!
 //! [Pinned::track]
 //!
@@ -25,17 +28,18 @@
 //!
 //! [Limiter::TokenBucket] [Limiter::Windowed]
 //!
-//! [Totals::overflow_interns] [Totals::evicted_layers]
+//! [Totals::overflow_interns] [Totals::evicted_layers] [Totals::time_jumps]
 //!
 //! [KeyLimiter::check] [KeyLimiter::insert] [KeyLimiter::is_active] [KeyLimiter::forget]
 //! [KeyLimiter::reset] [KeyLimiter::set_quota] [KeyLimiter::set_key_limit]
 //! [KeyLimiter::set_default_quota] [KeyLimiter::set_default_key_limit] [KeyLimiter::usage]
 //! [KeyLimiter::for_each_tenant] [KeyLimiter::tenants] [KeyLimiter::memory_bytes]
 //! [KeyLimiter::refused_for_room] [KeyLimiter::save] [KeyLimiter::check_many]
+//! [KeyLimiter::insert_many] [KeyLimiter::restored]
 //!
 //! [KeyLimiterBuilder::key_limit] [KeyLimiterBuilder::quota] [KeyLimiterBuilder::max_tenants]
 //! [KeyLimiterBuilder::max_memory_bytes] [KeyLimiterBuilder::clock] [KeyLimiterBuilder::restore]
-//! [KeyLimiterBuilder::restore_file]
+//! [KeyLimiterBuilder::restore_file] [KeyLimiterBuilder::clock_kind]
 //!
 //! [Refused::reason] [Refused::retry_after]
 //!
@@ -44,6 +48,7 @@
 //!
 //! [LayeredBloomFilterBuilder::clock] [LayeredBloomFilterBuilder::max_memory_bytes]
 //! [LayeredBloomFilterBuilder::restore] [LayeredBloomFilterBuilder::restore_file]
+//! [LayeredBloomFilterBuilder::clock_kind]
 //!
 //! [rate::Policy::Sliding] [rate::Policy::Overlap] [rate::Policy::Grid]
 //!
