@@ -39,10 +39,9 @@ IT := $(MAVEN_TEST) verify -am -pl kafka,measure -Dtest=none $(ANY_TESTS)
 # at the same time. ALONE are measurements and long tests, which run one by one at the end.
 TEST_COMPUTES := test-rust
 TEST_WAITS := test-java
-CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers test-rust-long test-loom
-CI_WAITS := lib cli test-compat test-c test-pods
-LONG_COMPUTES := test-search
-LONG_WAITS := test-library test-cluster-ci test-java-rest test-schedules test-demo
+CI_COMPUTES := lint docs lint-scripts lint-benches lint-clients lint-compilers test-rust-long test-loom test-search
+CI_WAITS := lib cli test-promise test-compat test-c test-schedules
+LONG_WAITS := test-library test-pods test-cluster-ci test-java-rest test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
 ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-walks test-heap-day test-heap-ids test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
@@ -53,8 +52,8 @@ SINGLE_PARTS := test-generations soak rates
 AREAS := engine library agent heap clients release bench
 AREA_engine = $(call parts,lint test-rust test-loom test-search,test-compat)
 AREA_library = $(call parts,lint test-rust test-c-all,test-java test-library test-compat)
-AREA_agent = $(call parts,lint test-rust,test-java test-java-rest test-generations test-compat test-demo)
-AREA_heap = $(call parts,lint,test-java test-java-rest test-cluster-ci test-schedules test-compat,test-policy test-weeks test-lives)
+AREA_agent = $(call parts,lint test-rust,test-java test-promise test-java-rest test-generations test-compat test-demo)
+AREA_heap = $(call parts,lint,test-java test-promise test-java-rest test-cluster-ci test-schedules test-compat,test-policy test-weeks test-lives)
 AREA_clients = $(call parts,lint,,test-clients test-frameworks)
 AREA_release = $(call parts,lint lint-scripts,test-compat,test-deploy test-release test-platforms)
 AREA_bench = QUICK=1 $(call parts,lint lint-benches,test-demo,bench)
@@ -75,7 +74,7 @@ help:
 help-all:
 	@$(DESCRIBE) Makefile
 	@printf '\nParts of the tests, each a target of its own\n'
-	@printf '%s\n' $(sort $(SINGLE_PARTS) $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(LONG_COMPUTES) $(LONG_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
+	@printf '%s\n' $(sort $(SINGLE_PARTS) $(TEST_COMPUTES) $(TEST_WAITS) $(CI_COMPUTES) $(CI_WAITS) $(LONG_WAITS) $(ALL_COMPUTES) $(ALL_WAITS) $(ALL_ALONE)) | fmt -w 90 | sed "s/^/  /"
 
 ## Every day
 
@@ -89,13 +88,13 @@ test: ## The library, the tool, and the agent on real brokers, in 10 to 20 minut
 	@scripts/check-tools
 	@$(call parts,$(TEST_COMPUTES),$(TEST_WAITS))
 
-test-ci: ## What CI runs after that: the linters, the two promises, loom and C
+test-ci: ## What CI runs after that: the linters, packing, compatibility, the searches for races, and C
 	@scripts/check-tools ci
 	@$(call parts,$(CI_COMPUTES),$(CI_WAITS))
 
-test-ci-long: ## CI's second job: the longer tests on real brokers and clusters, and the search for races
+test-ci-long: ## CI's second job: the longer tests on real brokers and clusters
 	@scripts/check-tools ci
-	@$(call parts,$(LONG_COMPUTES),$(LONG_WAITS))
+	@$(call parts,,$(LONG_WAITS))
 
 # The Rust tests run at a low priority while brokers keep the processors busy for hours. So each test
 # program gets four hours, instead of the usual limit of scripts/time-limit.
@@ -311,9 +310,15 @@ else
 	$(MAVEN_TEST) verify
 endif
 
+# The tests with @MainPromise, on the oldest and the newest Kafka. Then packing on Scala 2.12.
+test-promise: engine-jni cli broker-jars
+	scripts/broker-jars 3.9.2-scala212
+	$(IT) -Dit.tools=true '-Dit.tags=promise & !release'
+	$(IT) -Dkafka.versions=ci-long -Dit.test=HeapVersionsIT,PackedIdsIT
+
 # The tests with @Ci, on the oldest and the newest Kafka.
 test-java-rest: engine-jni cli broker-jars
-	$(IT) -Dit.tools=true '-Dit.tags=ci & !release'
+	$(IT) -Dit.tools=true '-Dit.tags=ci & !promise & !release'
 
 # All levels, at full size and on all Kafka versions, which it names in docs/measurements.md.
 # KAFKA=generations leaves out some of them, and KAFKA=3.9.2 all others.
@@ -328,7 +333,7 @@ test-java-all: engine-jni cli reports broker-jars
 # the two ends, and this one on the generations between them. kafka-versions.txt says which of those
 # also gets the longer tests.
 EACH_GENERATION := EachVersionIT,FitIT,TelemetryIT
-LONG_GENERATION := HeapVersionsIT,TransactionalIdsIT,PackedIdsIT
+LONG_GENERATION := TransactionalIdsIT
 test-generations: engine-jni
 	scripts/broker-jars ci
 	$(IT) -Dkafka.versions=ci -Dit.test=$(EACH_GENERATION)

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.tollgate.it.BesideOtherClasses;
-import io.tollgate.it.Ci;
+import io.tollgate.it.MainPromise;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -63,7 +63,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @BesideOtherClasses
 @MethodSource("io.tollgate.it.agent.KafkaVersion#supported")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Ci
+@MainPromise
 class HeapVersionsIT {
     private static final int WINDOW_MS = 2_000;
     private static final long DAY_MS = Duration.ofDays(1).toMillis();

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.it.BesideOtherClasses;
-import io.tollgate.it.Ci;
+import io.tollgate.it.MainPromise;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.agent.KafkaVersion;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * A coordinator that packs each transactional ID answers like a stock twin. Half of all lookups of
  * a finished ID race with its packing.
  */
-@Ci
+@MainPromise
 @BesideOtherClasses
 class PackedIdsIT {
     private static final String TOPIC = "orders";

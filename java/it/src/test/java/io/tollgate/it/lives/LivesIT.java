@@ -3,7 +3,7 @@ package io.tollgate.it.lives;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Ci;
+import io.tollgate.it.MainPromise;
 import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.broker.BuildTree;
 import io.tollgate.it.broker.ChildProcess;
@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * from seeds, and compares Kafka's real log with a twin without the agent. The system properties
  * lives.seed, lives.seeds and lives.seconds choose other lives, as {@code make test-lives} does.
  */
-@Ci
+@MainPromise
 class LivesIT {
     /** The fixed lives begin with this seed, because they then have all of {@link #COVERED}. */
     private static final long FIRST_FIXED_SEED = 100;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tollgate.it.Ci;
+import io.tollgate.it.MainPromise;
 import io.tollgate.it.agent.Check;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A broker that depends on the agent moves to a changed Kafka. It either goes on packing, or stops
  * before it changes a file. The tests then take each way out that its line names.
  */
-@Ci
+@MainPromise
 class KafkaUpgradeIT {
     private static final String TOPIC = "orders";
     private static final String SHARE = "producer.id.quota.heap.share";

@@ -3,6 +3,7 @@ package io.tollgate.it.versions;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tollgate.it.Ci;
 import io.tollgate.it.agent.Eventually;
 import io.tollgate.it.agent.Guarded;
 import io.tollgate.it.broker.BrokerProcess;
@@ -34,13 +35,17 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /** Requests that no client library sends, from a client that has used up its quota. */
+@Ci
 class HostileClientIT {
     private static BrokerProcess broker;
 
     @BeforeAll
     static void start() throws Exception {
         // The next token comes after an hour.
-        broker = Guarded.broker("hostile").property(Guarded.RATE, "1").property(Guarded.MAX_THROTTLE, "100").start();
+        broker = Guarded.broker("hostile")
+                .property(Guarded.RATE, "1")
+                .property(Guarded.MAX_THROTTLE, "100")
+                .start();
         broker.createTopic("hostile", 1);
         try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
             assertEquals(Errors.NONE, raw.send("hostile", 1, 1).error());
@@ -58,10 +63,14 @@ class HostileClientIT {
         long before = broker.producerIdCount();
         for (MemoryRecords none : Arrays.asList(null, MemoryRecords.EMPTY)) {
             TopicProduceData topic = new TopicProduceData().setName("hostile");
-            topic.partitionData().add(new PartitionProduceData().setIndex(0).setRecords(MemoryRecords.withIdempotentRecords(
-                    Compression.NONE, 3, (short) 0, 0, new SimpleRecord(new byte[8]))));
+            topic.partitionData()
+                    .add(new PartitionProduceData()
+                            .setIndex(0)
+                            .setRecords(MemoryRecords.withIdempotentRecords(
+                                    Compression.NONE, 3, (short) 0, 0, new SimpleRecord(new byte[8]))));
             topic.partitionData().add(new PartitionProduceData().setIndex(99).setRecords(none));
-            ProduceRequestData request = new ProduceRequestData().setAcks((short) 1).setTimeoutMs(5_000);
+            ProduceRequestData request =
+                    new ProduceRequestData().setAcks((short) 1).setTimeoutMs(5_000);
             request.topicData().add(topic);
             try (RawProducer raw = new RawProducer(broker, "", 20_000)) {
                 assertThrows(EOFException.class, () -> raw.call(ApiKeys.PRODUCE, (short) 9, request));
@@ -79,26 +88,48 @@ class HostileClientIT {
             // With the newer protocol this leaves the producer ID in a partition without a charge.
             Eventually.assertEquals(Errors.NONE, () -> commitOffset(raw, transaction));
             long before = broker.producerIdCount();
-            ProduceRequestData request = new ProduceRequestData().setAcks((short) 1).setTimeoutMs(5_000);
+            ProduceRequestData request =
+                    new ProduceRequestData().setAcks((short) 1).setTimeoutMs(5_000);
             for (String topic : List.of(Topic.GROUP_METADATA_TOPIC_NAME, "hostile")) {
                 TopicProduceData data = new TopicProduceData().setName(topic);
-                data.partitionData().add(new PartitionProduceData().setIndex(0).setRecords(MemoryRecords.withIdempotentRecords(
-                        Compression.NONE, transaction.producerId(), transaction.epoch(), 0, new SimpleRecord(new byte[8]))));
+                data.partitionData()
+                        .add(new PartitionProduceData()
+                                .setIndex(0)
+                                .setRecords(MemoryRecords.withIdempotentRecords(
+                                        Compression.NONE,
+                                        transaction.producerId(),
+                                        transaction.epoch(),
+                                        0,
+                                        new SimpleRecord(new byte[8]))));
                 request.topicData().add(data);
             }
-            ProduceResponseData answer = new ProduceResponseData(new ByteBufferAccessor(raw.call(ApiKeys.PRODUCE, (short) 9, request)), (short) 9);
-            answer.responses().forEach(topic -> assertEquals(Errors.REQUEST_TIMED_OUT.code(),
-                    topic.partitionResponses().get(0).errorCode(), topic.name()));
+            ProduceResponseData answer = new ProduceResponseData(
+                    new ByteBufferAccessor(raw.call(ApiKeys.PRODUCE, (short) 9, request)), (short) 9);
+            answer.responses()
+                    .forEach(topic -> assertEquals(
+                            Errors.REQUEST_TIMED_OUT.code(),
+                            topic.partitionResponses().get(0).errorCode(),
+                            topic.name()));
             assertEquals(before, broker.producerIdCount());
         }
     }
 
     private static Errors commitOffset(RawProducer raw, OldTransaction transaction) throws IOException {
-        raw.call(ApiKeys.FIND_COORDINATOR, (short) 2, new FindCoordinatorRequestData().setKey("group").setKeyType(CoordinatorType.GROUP.id()));
-        TxnOffsetCommitRequestTopic topic = new TxnOffsetCommitRequestTopic().setName("hostile")
-                .setPartitions(List.of(new TxnOffsetCommitRequestPartition().setPartitionIndex(0).setCommittedOffset(1)));
-        TxnOffsetCommitRequestData request = new TxnOffsetCommitRequestData().setTransactionalId(transaction.id()).setGroupId("group")
-                .setProducerId(transaction.producerId()).setProducerEpoch(transaction.epoch()).setTopics(List.of(topic));
+        raw.call(
+                ApiKeys.FIND_COORDINATOR,
+                (short) 2,
+                new FindCoordinatorRequestData().setKey("group").setKeyType(CoordinatorType.GROUP.id()));
+        TxnOffsetCommitRequestTopic topic = new TxnOffsetCommitRequestTopic()
+                .setName("hostile")
+                .setPartitions(List.of(new TxnOffsetCommitRequestPartition()
+                        .setPartitionIndex(0)
+                        .setCommittedOffset(1)));
+        TxnOffsetCommitRequestData request = new TxnOffsetCommitRequestData()
+                .setTransactionalId(transaction.id())
+                .setGroupId("group")
+                .setProducerId(transaction.producerId())
+                .setProducerEpoch(transaction.epoch())
+                .setTopics(List.of(topic));
         TxnOffsetCommitResponseData answer = new TxnOffsetCommitResponseData(
                 new ByteBufferAccessor(raw.call(ApiKeys.TXN_OFFSET_COMMIT, (short) 5, request)), (short) 5);
         return Errors.forCode(answer.topics().get(0).partitions().get(0).errorCode());
