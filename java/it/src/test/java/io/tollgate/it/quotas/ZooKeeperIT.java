@@ -1,6 +1,7 @@
 package io.tollgate.it.quotas;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tollgate.it.Ci;
@@ -10,6 +11,7 @@ import io.tollgate.it.agent.KafkaVersion;
 import io.tollgate.it.agent.QuotaAdmin;
 import io.tollgate.it.broker.BrokerBuilder;
 import io.tollgate.it.broker.BrokerProcess;
+import io.tollgate.it.broker.Jmx;
 import io.tollgate.it.broker.Ports;
 import io.tollgate.it.broker.Topics;
 import io.tollgate.it.client.RawProducer;
@@ -70,6 +72,30 @@ class ZooKeeperIT {
         }
     }
 
+    private static void assertOnlyKafkasQuotasStartSensors(BrokerProcess broker, QuotaAdmin quotas) throws Exception {
+        quotas.set(ALICE_APP, 7);
+        Eventually.assertEquals(1, () -> quotas.lines().size());
+        assertFalse(getsSensors(broker, "beside-our-quota"));
+        quotas.remove(ALICE_APP);
+        Eventually.assertEquals(2, () -> quotas.lines().size());
+        assertFalse(getsSensors(broker, "after-our-quota"));
+        quotas.alter(ALICE_APP, "producer_byte_rate", 1e9);
+        Eventually.assertEquals(true, () -> getsSensors(broker, "beside-kafkas-quota"));
+        quotas.alter(ALICE_APP, "producer_byte_rate", null);
+    }
+
+    /** Whether Kafka keeps sensors for a client of bob that writes without a producer ID. */
+    private static boolean getsSensors(BrokerProcess broker, String clientId) throws Exception {
+        try (RawProducer raw = new RawProducer(broker, BOB, 20_000);
+                Jmx jmx = broker.openJmx()) {
+            raw.setClientId(clientId);
+            assertEquals(
+                    Errors.NONE,
+                    raw.send("zookeeper", 0, 1, -1, (short) -1, -1, (short) 1).error());
+            return jmx.readAll("kafka.server:type=Produce,client-id=" + clientId + ",*") > 0;
+        }
+    }
+
     @Test
     void quotas_hold_for_their_users_and_survive_restarts() throws Exception {
         BrokerBuilder settings = Guarded.broker("zookeeper")
@@ -88,8 +114,9 @@ class ZooKeeperIT {
                     .property("control.plane.listener.name", "CONTROL");
             broker.start();
             broker.createTopic("zookeeper", 1);
-            new ClientEntities(broker, "zookeeper").assertEachHoldsOrIsRejected();
             QuotaAdmin quotas = new QuotaAdmin(broker);
+            assertOnlyKafkasQuotasStartSensors(broker, quotas);
+            new ClientEntities(broker, "zookeeper").assertEachHoldsOrIsRejected();
             quotas.set(QuotaAdmin.user("alice"), 5);
             quotas.set(QuotaAdmin.user(BOB), 4);
             quotas.set(QuotaAdmin.DEFAULT_USER, 6);

@@ -5,7 +5,9 @@ import io.tollgate.kafka.broker.KafkaQuotaNames;
 import io.tollgate.kafka.broker.ZooKeeperQuotas;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.log.AgentLog;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Called by the hooked methods of the quota classes. Public only because Kafka's packages call
@@ -82,6 +84,27 @@ public final class QuotaCallbacks {
                     "Tollgate could not apply " + LiveQuotas.KEY + " of " + user
                             + ". The change has no effect. Please report this error",
                     e);
+        }
+    }
+
+    /**
+     * Whether an entity in ZooKeeper neither has nor had a key of Kafka's own. Kafka must not hear of
+     * such an entity: it would note the entity's kind for good, and keep sensors for each client ID.
+     */
+    public static boolean isOnlyOurs(Object quotaManagers, Object user, Object clientId, Object quotas) {
+        try {
+            boolean hasOtherKeys = ((Map<?, ?>) quotas).keySet().stream().anyMatch(key -> !LiveQuotas.KEY.equals(key));
+            Set<Object> shown = InstalledAgent.runtime().quotas.shownToKafka(quotaManagers);
+            List<Object> entity = List.of(user, clientId);
+            if (hasOtherKeys) {
+                shown.add(entity);
+                return false;
+            }
+            // Kafka hears once more, to remove its own quotas.
+            return !shown.remove(entity);
+        } catch (Throwable e) {
+            AgentLog.error("Tollgate could not read a quota of " + user + ". Please report this error", e);
+            return false;
         }
     }
 }

@@ -24,15 +24,16 @@ final class ZooKeeperQuotaHook implements Hook {
                 FaultHandler.around(ZooKeeperQuotasAdvice.class).on(owner.method("updateQuotaConfig", descriptor)));
     }
 
-    /** Kafka's code then runs for its own quotas. */
+    /** Kafka's code then runs only for an entity that has or had one of Kafka's own quotas. */
     private static final class ZooKeeperQuotasAdvice {
-        @Advice.OnMethodEnter(suppress = Throwable.class)
-        static void enter(
+        @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class, suppress = Throwable.class)
+        static boolean enter(
                 @Advice.FieldValue("quotaManagers") Object quotaManagers,
                 @Advice.Argument(0) Object user,
                 @Advice.Argument(1) Object clientId,
                 @Advice.Argument(2) Object quotas) {
             QuotaCallbacks.changedInZooKeeper(quotaManagers, user, clientId, quotas);
+            return QuotaCallbacks.isOnlyOurs(quotaManagers, user, clientId, quotas);
         }
     }
 
