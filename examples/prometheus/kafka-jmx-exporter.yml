@@ -12,7 +12,8 @@
 #
 # Kafka quotes some user names in JMX with ObjectName.quote: they get quotation marks, \ before each
 # \ " * and ?, and \n for a line break. The rules remove the quotation marks. The backslashes stay
-# in the label, so that no two users have the same label.
+# in a user's label, so that no two users have the same label. The quota of a client ID has the name
+# that its operator typed.
 includeObjectNames:
   - "kafka.server:type=ProducerIds,*"
   - "kafka.server:type=ReplicaManager,name=ProducerIdCount"
@@ -24,76 +25,76 @@ rules:
     help: Producer IDs that the broker holds, counted once for each partition.
 
   # Generated from here on by scripts/generate: the rules for each user, then those for the sums.
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Known:'
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>Known:'
     name: tollgate_user_known_requests_total
     type: COUNTER
     help: "Requests whose producer ID was used within the window."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Admitted:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>Admitted:'
     name: tollgate_user_admitted_producer_ids_total
     type: COUNTER
     help: "New producer IDs that were charged to the quota."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Throttled:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>Throttled:'
     name: tollgate_user_throttled_requests_total
     type: COUNTER
     help: "Requests refused because the quota was used up. In the modes pack and observe: producer IDs that would have been refused."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Delayed:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>Delayed:'
     name: tollgate_user_delayed_requests_total
     type: COUNTER
     help: "Requests that waited for a token and then passed (producer.id.quota.max.delay.ms)."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>ReRecorded:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>ReRecorded:'
     name: tollgate_user_rerecorded_producer_ids_total
     type: COUNTER
     help: "Producer IDs that were recorded again, without a charge. Also those of new transactional IDs, and those that a client ID's quota has admitted. A jump after a restart or a leader change is normal."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>LivePids:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>LivePids:'
     name: tollgate_user_live_producer_ids
     type: GAUGE
     help: "Producer IDs remembered now. Exact up to 64, an estimate above. A new transactional ID counts twice."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Rate:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>Rate:'
     name: tollgate_user_admitted_producer_ids_per_hour
     type: GAUGE
     help: "New producer IDs admitted per hour, over the last window. The quota caps it in the modes pack and observe, too."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Tokens:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>Tokens:'
     name: tollgate_user_tokens
     type: GAUGE
     help: "New producer IDs that may come at once now. NaN without a quota, and in the sums. 0 is normal after many clients have restarted."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Layers:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>Layers:'
     name: tollgate_user_filter_layers
     type: GAUGE
     help: "Live layers of the filter. A user with up to 64 producer IDs needs none."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Bytes:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>Bytes:'
     name: tollgate_user_filter_bytes
     type: GAUGE
     help: "Bytes held for the user and its producer IDs. They are outside the Java heap."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>GhostHits:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>GhostHits:'
     name: tollgate_user_ghost_producer_ids_total
     type: COUNTER
     help: "Producer IDs that were charged again, because they came back just after the window had ended."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>QuotaPerHour:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>QuotaPerHour:'
     name: tollgate_user_quota_producer_ids_per_hour
     type: GAUGE
     help: "The quota in force, in new producer IDs per hour. NaN without a quota, and in the sums."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>Fill:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>Fill:'
     name: tollgate_user_filter_fill_ratio
     type: GAUGE
     help: "How full the newest layer or the table is, from 0 to 1. In the sums, the highest of any user."
-    labels: { user: '$1$2' }
-  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(.*)"|([^"]*))><>FalsePositiveRate:'
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
+  - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>FalsePositiveRate:'
     name: tollgate_user_false_positive_ratio
     type: GAUGE
     help: "The fraction of new producer IDs that would pass as known now, without a charge. In the sums, the highest of any user."
-    labels: { user: '$1$2' }
+    labels: { user: '$1$2$3$4$5$6$7$8$9' }
   - pattern: '^kafka.server<type=ProducerIds><>Known:'
     name: tollgate_known_requests_total
     type: COUNTER
