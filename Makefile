@@ -392,7 +392,7 @@ test-demo: java
 test-cluster: engine-jni
 	scripts/broker-jars $(KAFKA)
 	$(IT) '-Dit.test=$(or $(TEST),**/cluster/*)' -Djunit.jupiter.execution.parallel.enabled=false \
-		$(if $(QUICK),$(if $(TEST),,-Dit.tags=ci),-Dit.long=true -Dit.test.timeout.s=3000) \
+		$(if $(QUICK),$(if $(TEST),,-Dit.tags=ci),-Dit.long=true -Dit.tools=true -Dit.test.timeout.s=3000) \
 		$(if $(KAFKA),-Dtollgate.cluster.version=$(KAFKA))
 	@sed -n '/^ *[0-9]* s: /p' java/it/target/failsafe-reports/*.cluster.$(or $(TEST),*)-output.txt
 

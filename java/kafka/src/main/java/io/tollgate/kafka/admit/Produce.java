@@ -6,10 +6,12 @@ import io.tollgate.kafka.broker.BrokerAdapter.Presence;
 import io.tollgate.kafka.broker.Client;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * What the guard needs to know of a produce request whose producer is not simply known. It is read
@@ -49,10 +51,14 @@ record Produce(Object request, String user, Client client, int version, boolean 
         return writes;
     }
 
-    List<Batch> batches() {
+    /** Returns the batches whose partitions know their producer ID in one of these ways. */
+    List<Batch> batches(Presence one, Presence... others) {
+        Set<Presence> wanted = EnumSet.of(one, others);
         List<Batch> batches = new ArrayList<>(writes.size());
         for (Write write : writes) {
-            batches.add(write.batch);
+            if (wanted.contains(write.presence)) {
+                batches.add(write.batch);
+            }
         }
         return batches;
     }
@@ -65,18 +71,5 @@ record Produce(Object request, String user, Client client, int version, boolean 
                     .add(write);
         }
         return byId.values();
-    }
-
-    /**
-     * The batches that come back here after a refusal. One that this broker could not append does
-     * not. With several producer IDs, those that the partition has are perhaps of other clients,
-     * which must not wait for this request. Kafka checks their order.
-     */
-    List<Batch> expectedBack() {
-        boolean isOfOne = byProducer().size() == 1;
-        return writes.stream()
-                .filter(write -> write.presence == Presence.ABSENT || write.presence == Presence.PRESENT && isOfOne)
-                .map(Write::batch)
-                .toList();
     }
 }

@@ -34,8 +34,8 @@ import java.util.function.LongSupplier;
  *       ID again, and may wait for memory then. But while open transactions endanger the heap, a
  *       transactional request goes on.
  *   <li>From here on, only the batches count that the user may write ({@link Produce}).
- *   <li>A batch would overtake one that was refused ({@link RefusedBatches}): refuse, without a
- *       charge.
+ *   <li>A batch would be its producer's first in a partition, and overtake one that was refused
+ *       ({@link RefusedBatches}): refuse, without a charge.
  *   <li>It would open a transaction in further partitions, and the heap has no room for this
  *       client's: refuse.
  *   <li>One of its partitions has the producer ID, or another replica here has or had it in a topic
@@ -55,8 +55,7 @@ final class ProduceGuard implements AutoCloseable {
     /**
      * A refused batch is expected back for the longest throttle time and this long. With the
      * default settings that is less than the delivery timeout of Java clients. It must end: if
-     * another broker led the partition meanwhile and took the batch, the batch never comes back
-     * here, and those behind it would be refused for ever.
+     * the client gave up that batch, those behind it would be refused for ever.
      */
     private static final long RETURN_MS = 60_000;
 
@@ -139,14 +138,17 @@ final class ProduceGuard implements AutoCloseable {
     }
 
     private Verdict decide(Produce produce, boolean isFree, long nowMs) {
-        List<Batch> batches = produce.batches();
         // Also when the mode has changed since that batch was refused.
-        if (refused.wouldOvertake(produce.user(), batches, nowMs)) {
+        if (refused.wouldOvertake(produce.user(), produce.batches(Presence.ABSENT), nowMs)) {
             return new Refuse(Cause.ORDER, 0);
         }
         Verdict verdict = isFree ? Verdict.PASS : charge(produce, nowMs);
         if (verdict == Verdict.PASS) {
-            refused.passed(produce.user(), batches);
+            refused.passed(produce.user(), produce.batches(Presence.ABSENT, Presence.PRESENT));
+            List<Batch> notLed = produce.batches(Presence.NOT_LED);
+            if (!notLed.isEmpty() && mode.allows(Capability.THROTTLE)) {
+                refused.turnedAway(quota.sender(produce.user(), produce.client(), nowMs), notLed, nowMs);
+            }
         }
         return verdict;
     }
@@ -278,7 +280,7 @@ final class ProduceGuard implements AutoCloseable {
         boolean tellClient = RefusalCode.takesThrottleTime(produce.client().software(), produce.version());
         int throttleMs = tellClient ? refuse.throttleMs() : Math.min(refuse.throttleMs(), MAX_UNTOLD_MS);
         Throttle throttle = held.throttle(user, produce.client(), throttleMs, tellClient, nowMs);
-        List<Batch> expected = produce.expectedBack();
+        List<Batch> expected = produce.batches(Presence.ABSENT, Presence.NOT_LED);
         // Nothing may fail after the answer, or Kafka would handle the request, too.
         Bucket bucket = quota.bucket(user, produce.client(), nowMs);
         // Before the answer, because the client may send the next batch as soon as it has that.

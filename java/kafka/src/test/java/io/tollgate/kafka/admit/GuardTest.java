@@ -344,6 +344,42 @@ class GuardTest extends ProduceRig {
         assertEquals(0, total("Faults"));
     }
 
+    /** The refusal mutes the connection, so the second batch can come seconds after the first. */
+    @Test
+    void a_batch_does_not_overtake_one_that_came_before_this_broker_was_the_leader() throws Exception {
+        guard(1, "enforce");
+        assertTrue(passes(request(batch(0, 1, 0))));
+        assertFalse(guard.interceptProduce(request(batch(7, 2, 0))), "Kafka turns it away");
+        assertFalse(passes(request(batch(0, 2, 0), batch(8, 2, 0))));
+        liveQuotas.set("alice", 1e9);
+        broker.led.remove(0);
+        assertFalse(guard.interceptProduce(request(batch(0, 2, 0))), "Kafka turns it away");
+        broker.led.addAll(List.of(0, 7, 8));
+        broker.state.add(List.<Object>of(1, 2L));
+        assertTrue(passes(request(batch(1, 2, 5))));
+        for (int partition : List.of(0, 7, 8)) {
+            assertFalse(passes(request(batch(partition, 2, 1))), "partition " + partition);
+            assertTrue(passes(request(batch(partition, 2, 0))) && passes(request(batch(partition, 2, 1))));
+        }
+    }
+
+    @Test
+    void a_batch_passes_once_another_leader_has_written_the_refused_one() throws Exception {
+        guard(1, "enforce");
+        assertTrue(passes(request(batch(0, 1, 0))));
+        assertFalse(passes(request(batch(0, 2, 0))));
+        broker.append(request(batch(0, 2, 0)));
+        assertTrue(passes(request(batch(0, 2, 1))));
+    }
+
+    @Test
+    void a_broker_that_refuses_nobody_leaves_the_order_to_kafka() throws Exception {
+        guard(10, "enforce");
+        assertFalse(guard.interceptProduce(request(batch(7, 2, 0))));
+        broker.led.add(7);
+        assertTrue(passes(request(batch(7, 2, 1))));
+    }
+
     @Test
     void after_closing_all_passes_in_silence() throws Exception {
         guard(1, "enforce");
