@@ -44,7 +44,7 @@ CI_WAITS := lib cli test-promise test-compat test-c test-schedules
 LONG_WAITS := test-library test-pods test-cluster-ci test-java-rest test-demo
 ALL_COMPUTES := lint lint-benches lint-scripts lint-compilers docs test-rust test-rust-long test-c-all test-valgrind loom loom-weakened tsan slow fuzz
 ALL_WAITS := test-java-all test-schedules test-planted-faults test-demo test-deploy test-kafka-suite
-ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-walks test-heap-day test-heap-ids test-lives test-policy test-weeks test-cluster test-clients test-frameworks test-platforms test-flood test-release
+ALL_ALONE := test-compat test-library test-cost test-start-cost test-heap-cost test-heap-walks test-heap-day test-heap-ids test-lives test-policy test-weeks test-fleets test-cluster test-clients test-frameworks test-platforms test-flood test-release
 # Parts that no level names, for help-all.
 SINGLE_PARTS := test-generations soak rates
 
@@ -355,6 +355,12 @@ test-policy: engine-jni
 	$(MAVEN_TEST) test -am -pl kafka $(ANY_TESTS) -Dtest=RandomFloodsTest -Dunit.jvm=-XX:+UseSerialGC \
 		-Dunit.timeout.s=0 -Dfloods.seed=$(or $(SEED),$$(date +%s)00000) -Dfloods.seeds=$(or $(SEEDS),300)
 	@grep -h ' excuses ' java/kafka/target/surefire-reports/*.RandomFloodsTest-output.txt
+
+# The advice on leaks, in 10,000 fresh fleets. SEEDS and SEED as above.
+test-fleets: engine-jni
+	$(MAVEN_TEST) test -am -pl kafka $(ANY_TESTS) -Dtest=FleetsTest -Dunit.jvm=-XX:+UseSerialGC \
+		-Dunit.timeout.s=0 -Dfleets.seed=$(or $(SEED),$$(date +%s)00000) -Dfleets.seeds=$(or $(SEEDS),10000)
+	@grep -h ' fleets ' java/kafka/target/surefire-reports/*.FleetsTest-output.txt
 
 # The agent's races, under a scheduler that draws the order of their threads.
 test-schedules: engine-jni

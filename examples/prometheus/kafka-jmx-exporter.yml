@@ -182,7 +182,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>DroppedClientCounts:'
     name: tollgate_dropped_client_counts_total
     type: COUNTER
-    help: "Times that a user, an application or an address was evicted from the statistics of top clients."
+    help: "Times that an application lost its counts of new or waiting producers, for lack of memory."
   - pattern: '^kafka.server<type=ProducerIds><>RefusedForQuota:'
     name: tollgate_refused_for_quota_requests_total
     type: COUNTER
@@ -218,7 +218,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>UnchargedTransactionalIds:'
     name: tollgate_uncharged_transactional_ids_total
     type: COUNTER
-    help: "Transactional producers that passed over the quota, because a longer wait could cost their clients an open transaction. If it grows, raise the quota, or make the client reuse its IDs."
+    help: "Transactional producers that passed over the quota, because a longer wait could cost their clients an open transaction. If it grows, make the client reuse its IDs."
   - pattern: '^kafka.server<type=ProducerIds><>HeapLimitPercent:'
     name: tollgate_heap_limit_percent
     type: GAUGE
@@ -230,7 +230,7 @@ rules:
   - pattern: '^kafka.server<type=ProducerIds><>HeapTopSource: (.*)\t(.*)\t(.*)'
     name: tollgate_top_source
     type: GAUGE
-    help: "The user, the client ID and the topic that status names. In Prometheus, they are the labels user, client_id and topic of one series. A label is missing if nothing stands out."
+    help: "The user, the client ID and the topic that status names. In Prometheus, they are the labels user, client_id and topic of one series. Only a leak has a client_id. Another label is missing if nothing stands out."
     labels: { user: '$1', client_id: '$2', topic: '$3' }
     value: 1
   - pattern: '^kafka.server<type=ProducerIds><>HeapBudgetBytes:'

@@ -30,6 +30,7 @@ final class BrokerRun {
     private static final String ROGUE = "rogue";
     private static final Network NETWORK = Network.ofThisMachine();
     // The beginnings of the agent's log lines about the flood.
+    static final String FLOOD = "Tollgate sees a flood";
     static final String PACKS = "Tollgate packs producers";
     static final String MOVES = "Tollgate moves producers to disk";
     /** Above every producer ID that the broker hands out in a run. */
@@ -166,7 +167,7 @@ final class BrokerRun {
 
     private String warning() {
         String log = broker.log();
-        return Stream.of(PACKS, MOVES)
+        return Stream.of(PACKS, FLOOD, MOVES)
                 .flatMap(start ->
                         log.lines().filter(line -> line.contains(start)).limit(1))
                 .collect(Collectors.joining("\n"));

@@ -4,7 +4,6 @@ import io.tollgate.it.broker.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** What the demo must show on every machine. */
@@ -26,9 +25,11 @@ final class Expectations {
             failures.add("the stock broker crashed, but not because it was out of memory");
         }
         checkHeap(scenario, guarded, failures);
-        checkWarning(network, BrokerRun.PACKS, guarded, failures);
+        String address = network == Network.ONE_ADDRESS ? Network.LOCALHOST : Network.OF_PODS;
+        checkWarning(BrokerRun.FLOOD, List.of(", at " + address, "client.id \"" + Pods.PATTERN), guarded, failures);
+        checkWarning(BrokerRun.PACKS, List.of(), guarded, failures);
         if (scenario.reachesDisk()) {
-            checkWarning(network, BrokerRun.MOVES, guarded, failures);
+            checkWarning(BrokerRun.MOVES, List.of(Pods.PATTERN), guarded, failures);
         }
         checkStatus(scenario, guarded.afterFlood().status(), failures);
         checkFlood(scenario, stock, guarded, failures);
@@ -48,19 +49,14 @@ final class Expectations {
         }
     }
 
-    private static void checkWarning(Network network, String start, RunResult guarded, List<String> failures) {
+    private static void checkWarning(String start, List<String> pods, RunResult guarded, List<String> failures) {
         String line = guarded.warning()
                 .lines()
                 .filter(it -> it.contains(start))
                 .findFirst()
                 .orElse("");
-        String addresses = network == Network.ONE_ADDRESS
-                ? Pattern.quote(Network.LOCALHOST)
-                : Pods.COUNT + " addresses \\(such as " + Pattern.quote(Network.OF_PODS) + "[^)]*\\)";
-        Pattern podsFirst =
-                Pattern.compile("%; \\d+ % from " + addresses + " client.id \"" + Pattern.quote(Pods.PATTERN));
         List<String> words = List.of(line.split("[^\\w.]+|\\.(\\s|$)"));
-        if (!podsFirst.matcher(line).find() || !words.contains(BrokerRun.EVENTS)) {
+        if (!pods.stream().allMatch(line::contains) || !words.contains(BrokerRun.EVENTS)) {
             failures.add(format("no log line '%s' names the flood's pods and topic: %s", start, line));
         }
         if (Stream.of(BrokerRun.WELL_BEHAVED, Restarts.CLIENT_ID_PREFIX).anyMatch(line::contains)) {

@@ -8,7 +8,7 @@ import java.util.stream.IntStream;
 final class Pods {
     static final int COUNT = 100;
     /** What the agent should make of their names. */
-    static final String PATTERN = "checkout-*";
+    static final String PATTERN = "checkout-{pod}";
 
     /** Kubernetes ends the name of a pod with five of these. */
     private static final String ALPHABET = "bcdfghjklmnpqrstvwxz2456789";

@@ -16,7 +16,7 @@ import java.util.List;
  * @param endedAtS when the broker acknowledged the last message before it failed, on the samples'
  *     time axis; null if it has not failed
  * @param rawS how long the raw clients ran
- * @param warning the agent's first log lines about packing and about the move to disk, if any
+ * @param warning the agent's first log lines about packing, the leak and the move to disk, if any
  * @param afterRestart null if the broker has failed or has no agent
  * @param lastError the well-behaved client's newest error; empty if there was none
  */

@@ -37,6 +37,9 @@ public record Scenario(
     /** The producer IDs on disk at which the full demo's second flood ends. */
     private static final long ON_DISK = 1_000_000;
 
+    /** The producers of each pod by which the agent has told a leak from a deployment. */
+    private static final int PRODUCERS_OF_LEAK = 100;
+
     private static final int TIMES_ON_A_SLOW_MACHINE = 5;
 
     static Scenario inFull() {
@@ -102,8 +105,9 @@ public record Scenario(
         return !quick;
     }
 
-    /** The guarded broker's flood reaches the disk, or else is as large as the stock broker's. */
+    /** The guarded broker's flood reaches the disk, or else is at least as large as the stock broker's. */
     Goal guardedGoal(RunResult stock) {
-        return reachesDisk() ? new Goal(0, ON_DISK) : new Goal(stock.producerIds(), stock.producerIds());
+        long producerIds = Math.max(stock.producerIds(), (long) Pods.COUNT * PRODUCERS_OF_LEAK * roguePartitions);
+        return reachesDisk() ? new Goal(0, ON_DISK) : new Goal(producerIds, producerIds);
     }
 }

@@ -15,8 +15,7 @@ class ExpectationsTest {
     private static final Scenario FULL = Scenario.inFull();
     private static final Scenario SHORT = Scenario.inShort();
     private static final Network MANY = Network.MANY_ADDRESSES;
-    private static final String FLOOD =
-            "topic events. user a (99 %; 98 % from 100 addresses (such as 127.1.0.7) client.id \"checkout-*\".";
+    private static final String FLOOD = "topic events. user a, at 127.1.0.7 client.id \"checkout-{pod}\".";
     private static final RunResult FAILED = stock(Outcome.OUT_OF_MEMORY, 300_000, 125);
 
     /** A run of the guarded broker that meets all expectations, until a test changes it. */
@@ -35,9 +34,10 @@ class ExpectationsTest {
         long retries;
         int started = 70;
         long retriesOfService;
+        String flood = "Tollgate sees a flood: " + FLOOD;
         String packs = "Tollgate packs producers: " + FLOOD;
         String moves = "Tollgate moves producers to disk: " + FLOOD;
-        String status = "keeps producers on disk, topic: events, client: \"checkout-*\"";
+        String status = "keeps producers on disk, topic: events, client: \"checkout-{pod}\"";
         BrokerRestart afterRestart = new BrokerRestart(900_000, 9_070, true);
 
         RunResult result() {
@@ -56,7 +56,7 @@ class ExpectationsTest {
                     new Restarts.Totals(started, 70, retriesOfService, 90L, 200L),
                     new RogueProducers.Totals(300, 100, 200),
                     new Flood.Totals(floodAccepted + floodErrors, floodAccepted, floodErrors, 4),
-                    packs + "\n" + moves,
+                    packs + "\n" + flood + "\n" + moves,
                     afterRestart,
                     List.of(),
                     List.of());
@@ -178,9 +178,9 @@ class ExpectationsTest {
     void itsLogMustNameTheFlood() {
         assertGuardedFails("no log line 'Tollgate packs", run -> run.packs = "");
         assertGuardedFails("no log line 'Tollgate moves", run -> run.moves = "");
-        assertGuardedFails("no log line", run -> run.moves = run.moves.replace("127.1.0.7", "127.0.0.2"));
-        assertGuardedFails("no log line", run -> run.moves = run.moves.replace("100 addr", "16 addr"));
-        assertGuardedFails("no log line", run -> run.moves = run.moves.replace("checkout-*", "checkout-7d"));
+        assertGuardedFails("no log line", run -> run.flood = run.flood.replace("127.1.0.7", "127.0.0.2"));
+        assertGuardedFails("no log line 'Tollgate sees", run -> run.flood = "");
+        assertGuardedFails("no log line", run -> run.moves = run.moves.replace("checkout-{pod}", "checkout-7d"));
         assertGuardedFails("blames", run -> run.moves += ", 2 % from 127.0.0.2 client.id \"well-behaved-*\"");
         assertGuardedFails("no log line", run -> run.moves = run.moves.replace("events", "orders"));
     }
@@ -188,11 +188,10 @@ class ExpectationsTest {
     @Test
     void withOneAddressItsLogMustStillNameThePods() {
         Run run = new Run();
-        run.packs = run.packs.replace("100 addresses (such as 127.1.0.7)", "127.0.0.1");
-        run.moves = run.moves.replace("100 addresses (such as 127.1.0.7)", "127.0.0.1");
+        run.flood = run.flood.replace("127.1.0.7", "127.0.0.1");
         assertEquals(List.of(), Expectations.failures(FULL, Network.ONE_ADDRESS, FAILED, run.result()));
-        assertEquals(2, Expectations.failures(FULL, MANY, FAILED, run.result()).size());
-        run.moves = run.moves.replace("checkout-*", "producer-*");
+        assertEquals(1, Expectations.failures(FULL, MANY, FAILED, run.result()).size());
+        run.moves = run.moves.replace("checkout-{pod}", "producer-*");
         assertOneFailure("no log line", Expectations.failures(FULL, Network.ONE_ADDRESS, FAILED, run.result()));
     }
 

@@ -40,6 +40,7 @@ class PackagesTest {
             "keep.plan",
             "keep.snapshot",
             "report",
+            "clients",
             "broker",
             "store",
             "store.ids",
@@ -69,8 +70,9 @@ class PackagesTest {
     @Test
     void keep_and_store_know_no_client() throws IOException {
         String inBroker = "broker\\.(Batch|BrokerAdapter|Client|Opening|Throttle|TransactionAdapter)\\b";
-        String inConfig = "config\\.(Account|ClientName|ClientQuotas|LiveQuotas|Source|UserRoom)\\b";
-        assertOnlyOutsideKeepAndStore("io\\.tollgate\\.kafka\\.(report\\.|" + inBroker + "|" + inConfig + ")");
+        String inConfig = "config\\.(Account|ClientName|ClientQuotas|LiveQuotas|Source|UserRoom|Wildcard)\\b";
+        assertOnlyOutsideKeepAndStore(
+                "io\\.tollgate\\.kafka\\.(report\\.|clients\\.|" + inBroker + "|" + inConfig + ")");
     }
 
     @Test

@@ -76,7 +76,7 @@ class HeapFloodsIT {
             }
             assertEquals(USERS, heap.get("HeapRefusals"));
             assertEquals(0, heap.get("Throttled"));
-            heap.assertLine("Tollgate refuses new producers: ", "topic flooded", "Of 151 users");
+            heap.assertLine("Tollgate refuses new producers: ", "topic flooded", "151 users, of whom none stands out");
             assertEquals(paused, neighbour.send(FLOODED, 1, 0));
             assertEquals(0, heap.get("Forgotten"));
             assertEquals(0, heap.get("Faults"));

@@ -79,7 +79,8 @@ class PackIT {
         long bytes = heap.get("PackedBytes");
         assertTrue(packed >= PRODUCERS * PARTITIONS - heap.entriesIn(1), packed + " entries are packed");
         assertTrue(bytes > packed && bytes <= MAX_BYTES_PER_ENTRY * packed, bytes + " bytes for " + packed);
-        heap.assertLine("Tollgate packs producers: ", "WARN", "topic flooded", "user ANONYMOUS", "127.0.0.2", "raw");
+        heap.assertLine("Tollgate packs producers: ", "WARN", "topic flooded", "user ANONYMOUS", "127.0.0.2");
+        heap.assertLine("Tollgate sees a flood ", "WARN", "topic flooded", "user ANONYMOUS", "127.0.0.2", "raw");
         assertEquals(1, heap.lines("Tollgate packs").size());
 
         assertEquals(0, heap.get("Unpacked"));

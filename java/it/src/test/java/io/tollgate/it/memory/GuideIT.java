@@ -72,8 +72,8 @@ class GuideIT {
     }
 
     private void pack() throws Exception {
-        leakUntil(() -> total("PackedEntries") > 10_000);
-        status(0, "keeps producers packed");
+        leakUntil(() -> total("PackedEntries") > 10_000 && namesLeak());
+        status(1, "keeps producers packed");
         expect("\t" + (nextId - FIRST_ID) * PARTITIONS, page.run("ProducerIdCount"));
         expect(TOPIC, page.run("tollgate advise"));
     }
@@ -111,7 +111,12 @@ class GuideIT {
         Eventually.assertEquals(0L, () -> total("PackedEntries"));
         Eventually.assertEquals(0L, () -> total("HeapStep"));
         Eventually.assertContains("Tollgate is within the stock limit", broker::log);
+        Eventually.assertEquals(false, this::namesLeak);
         status(0, "watches");
+    }
+
+    private boolean namesLeak() throws Exception {
+        return !broker.attribute(Guarded.TOTALS, "StopAdvice").equals("");
     }
 
     private void checkLog() throws Exception {

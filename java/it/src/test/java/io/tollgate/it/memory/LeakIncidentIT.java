@@ -101,19 +101,20 @@ class LeakIncidentIT {
         }
         for (BrokerProcess broker : List.of(leader, follower)) {
             Eventually.assertContains("WARN Tollgate is beyond the stock limit", broker::log);
-            awaitAnswer(broker, "No. The broker has more producers .* after 24 h.* 168 h in topic orders");
         }
+        awaitAnswer(leader, "No. A client leaks");
+        awaitAnswer(follower, "No. The broker has more producers .* after 24 h.* 168 h in topic orders");
     }
 
     private void stopTheLeak() throws Exception {
         Status status = Status.of(List.of(leader));
         assertEquals(1, status.exitStatus(), status.output());
-        shell.run(status.output().split("messages can then fail.\n")[1].split("\n")[0]);
-        Eventually.assertContains("client.id checkout-* of user ANONYMOUS may use 100 ", leader::log);
+        shell.run(status.output().split("stop: .*\n")[1].split("\n")[0]);
+        Eventually.assertContains("client.id checkout-{number} of user ANONYMOUS may use 100 ", leader::log);
         long startNs = System.nanoTime();
         try (BatchSender leak = connect();
                 BatchSender bystander = connect()) {
-            bystander.connection().setClientId("billing");
+            bystander.connection().setClientId("checkout-api");
             int passed = 0;
             for (int i = 0; i < 300; i++) {
                 leak.connection().setClientId("checkout-" + i);
@@ -134,6 +135,8 @@ class LeakIncidentIT {
         Eventually.assertEquals(0L, follower::producerIdCount);
         shell.run(alter + "--delete-config " + EXPIRATION);
         assertEquals(0, Guarded.total(leader, "BeyondStockLimit"));
+        // Its verdict on the leak would last for a quarter of an hour.
+        leader.restart();
         awaitAnswer(leader, "No. The logs have about 400400 producers, .* topic orders. .* in about 168 h");
     }
 
@@ -166,9 +169,9 @@ class LeakIncidentIT {
 
     private void deleteTheQuota() throws Exception {
         String listed = shell.run(block("--describe"));
-        assertTrue(listed.contains("'checkout-*' are producer_ids_rate=100"), listed);
+        assertTrue(listed.contains("'checkout-{number}' are producer_ids_rate=100"), listed);
         shell.run(block("--delete-config producer_ids_rate"));
-        Eventually.assertContains("Tollgate quota removed: client.id checkout-*", leader::log);
+        Eventually.assertContains("Tollgate quota removed: client.id checkout-{number}", leader::log);
     }
 
     private void removeTheAgent(Admin admin) throws Exception {

@@ -201,7 +201,7 @@ class OutOfMemoryIT {
             assertEquals(0, flood.flood("flood", PARTITIONS, 2 * FIRST_PID, FURTHER_IDS), "the flood is refused");
         }
         assertEquals(0, Guarded.total(broker, "Forgotten"));
-        assertTrue(page.run("grep").contains("from 127.0.0.1 client.id \"raw\""));
+        assertTrue(page.run("grep").contains("at 127.0.0.1 client.id \"raw\""));
         assertTrue(live().mb() < HEAP_MB * 0.8);
     }
 

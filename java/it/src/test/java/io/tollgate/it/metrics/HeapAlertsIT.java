@@ -128,7 +128,8 @@ class HeapAlertsIT {
             addEntries(raw);
         }
         Eventually.assertEquals("firing", () -> state("TollgateStoreBlocked"));
-        Eventually.assertEquals("firing", () -> state("TollgateRefusesNewProducers"));
+        Eventually.assertEquals(1.0, () -> prometheus.value("count(instance:tollgate_heap:refusing)"));
+        assertEquals(Set.of("TollgateStoreBlocked"), stages());
         assertEquals(1.0, prometheus.value(Dashboard.queriesOf("Store").get(1)));
         assertEquals(0.0, titled("Store"));
         Eventually.assertEquals(100.0, () -> titled("Limit used"));
@@ -190,7 +191,7 @@ class HeapAlertsIT {
                 1.0, prometheus.value(Dashboard.queriesOf("Requests refused").get(2)));
         assertEquals(100.0, titled("Limit used"));
         assertTrue(titled("Store") > 0);
-        assertEquals("firing", state("TollgateNearLimit"));
+        assertEquals(1.0, prometheus.value("count(instance:tollgate_heap:near_limit)"));
     }
 
     /** Kafka's count of producer IDs does not show these. */
@@ -234,9 +235,7 @@ class HeapAlertsIT {
         assertPanelShows("tollgate_packed_entries", "PackedEntries");
         assertTrue(prometheus.value("tollgate_store_written_bytes_total") >= twoBudgets);
         assertFirstRow(0);
-        Eventually.assertEquals(
-                Set.of("TollgatePacksProducers", "TollgateClientLeaks", "TollgateBeyondStockLimit"),
-                this::activeAlerts);
+        Eventually.assertEquals(Set.of("TollgateClientLeaks", "TollgateBeyondStockLimit"), this::activeAlerts);
         assertSourceIsNamed("ALERTS{alertname=\"TollgateClientLeaks\"}");
         assertSourceIsNamed(Dashboard.queriesOf("Top source on each broker").get(0));
         assertEquals(1.0, titled("Top source on each broker"));
@@ -262,7 +261,7 @@ class HeapAlertsIT {
             addTransactionalId(raw);
         }
         Eventually.assertEquals("firing", () -> state("TollgateRefusesNewProducers"));
-        Eventually.assertEquals("firing", () -> state("TollgateNearLimit"));
+        assertEquals(Set.of("TollgateRefusesNewProducers"), stages());
         Eventually.assertEquals(2.0, () -> panel("tollgate_heap_step_taken"));
         assertTrue(panel("tollgate_heap_used_bytes") >= panel("tollgate_heap_budget_bytes"));
         assertEquals("inactive", state("TollgateStoreBlocked"));
@@ -338,7 +337,7 @@ class HeapAlertsIT {
     private String assertStatus(int exitStatus, String... parts) throws Exception {
         Status status = Status.of(List.of(broker));
         assertEquals(exitStatus, status.exitStatus(), status.output());
-        assertTrue(status.output().matches("([ -~]+\n){3,9}"), status.output());
+        assertTrue(status.output().matches("([ -~]+\n){3,10}"), status.output());
         for (String part : parts) {
             assertTrue(status.output().contains(part), part + " is not in:\n" + status.output());
         }
@@ -357,6 +356,13 @@ class HeapAlertsIT {
         Map<String, String> states = new HashMap<>(prometheus.states());
         states.values().removeIf("inactive"::equals);
         return states.keySet();
+    }
+
+    /** Returns the active alerts of the heap and the disk, of which each silences the earlier ones. */
+    private Set<String> stages() throws Exception {
+        Set<String> stages = activeAlerts();
+        stages.remove("TollgateClientLeaks");
+        return stages;
     }
 
     private String state(String alert) throws Exception {

@@ -324,7 +324,8 @@ class WatchIT {
                 + " It exceeded its quota of 5 new producer IDs per hour \\(producer.id.quota.default.rate\\)."
                 + " It tried 6 new producer IDs in 1 min: 100 % from 127.0.0.1 client.id \"[^\"]*\"."
                 + " Let the client reuse producers"
-                + " and transactional IDs, or raise the quota, with the agent in KAFKA_OPTS:"
+                + " and transactional IDs. Only if it does so already, raise the quota\\."
+                + "(?: The listener needs \\w+, so add --command-config [^.]*\\.)? Run:"
                 + " (JMX_PORT= .* kafka-configs.sh .*) \\(io.tollgate.kafka\\)");
         Matcher first = form.matcher(lines.get(0));
         assertTrue(first.matches(), lines.toString());

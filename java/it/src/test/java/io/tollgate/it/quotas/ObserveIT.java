@@ -100,11 +100,10 @@ class ObserveIT {
             assertTrue(
                     lines.get(0)
                             .matches("\\[[^]]*] WARN Tollgate sees a flood of new producer IDs from user"
-                                    + " ANONYMOUS, who has no quota\\."
-                                    + " It brought 1000 new producer IDs in [12] min: 100 % from"
-                                    + " 127.0.0.1 client.id \"raw\" \\(some-library 1.2.3\\)\\."
-                                    + " Let the client reuse producers and transactional IDs\\. To stop a leak, .*"
-                                    + " only in mode enforce\\. Run: JMX_PORT= .*"
+                                    + " ANONYMOUS, at 127.0.0.1 client.id \"raw\" \\(some-library 1.2.3\\)\\."
+                                    + " This client has abandoned about 1[01]00 producers in [12] min, .*"
+                                    + " Let it reuse producers and transactional IDs\\. To stop a leak, .*"
+                                    + " only in mode enforce\\. .* Run: JMX_PORT= .*"
                                     + " kafka-configs.sh --bootstrap-server \\S+ --alter --add-config"
                                     + " producer_ids_rate=100 --entity-type users"
                                     + " --entity-name ANONYMOUS --entity-type clients --entity-name raw"

@@ -80,12 +80,12 @@ class SharedUserIT {
             }
             String line = Guarded.throttles(broker).get(0);
             assertTrue(
-                    line.matches(".* It tried \\d+ new producer IDs in \\d+ min: 100 % from " + ROGUE
-                            + " client.id \"producer-\\*\" \\(apache-kafka-java [\\d.]+\\)"
+                    line.matches(".* It tried \\d+ new producer IDs in \\d+ min: (about )?100 % from " + ROGUE
+                            + " client.id \"producer-\\{number}\" \\(apache-kafka-java [\\d.]+\\)"
                             + " such as \"producer-\\d+\"\\. .*"),
                     line);
             String clients = (String) broker.attribute(Guarded.TOTALS + ",user=ANONYMOUS", "Clients");
-            assertTrue(clients.contains(" % from " + ROGUE + " client.id \"producer-*\" "), clients);
+            assertTrue(clients.contains(" % from " + ROGUE + " client.id \"producer-{number}\" "), clients);
             assertEquals(0, Guarded.total(broker, "Faults"));
         }
     }

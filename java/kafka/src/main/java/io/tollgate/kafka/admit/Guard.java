@@ -7,6 +7,7 @@ import io.tollgate.kafka.admit.heap.HeapGuard;
 import io.tollgate.kafka.admit.seen.OldProducers;
 import io.tollgate.kafka.broker.BrokerAdapter;
 import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.clients.NewProducers;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
@@ -15,10 +16,10 @@ import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
+import io.tollgate.kafka.report.LeakLog;
 import io.tollgate.kafka.report.QuotaCommand;
 import io.tollgate.kafka.report.StopAdvice;
 import io.tollgate.kafka.report.ThrottleLog;
-import io.tollgate.kafka.report.TopClients;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
@@ -39,7 +40,8 @@ public final class Guard implements BrokerGuard {
     private final CurrentMode mode;
     private final Faults faults;
     private final Beans beans;
-    private final TopClients clients = new TopClients();
+    private final NewProducers clients;
+    private final LeakLog leaks;
     private final Users users;
     private final ThrottleLog throttles;
     private final ProducerIdQuota quota;
@@ -72,11 +74,14 @@ public final class Guard implements BrokerGuard {
         this.mode = context.mode();
         this.faults = context.faults();
         this.beans = context.beans();
+        this.clients = new NewProducers(jvm, liveQuotas);
         this.users = new Users(context, engine, clients);
         QuotaCommand commands = new QuotaCommand(broker::properties);
         this.throttles = new ThrottleLog(context, liveQuotas, clients, commands);
-        this.quota = new ProducerIdQuota(context, engine, liveQuotas, users, clients, throttles);
-        this.member = budget.newMember(context, heapAdapter, user -> clients.howMany(user, clock.getAsLong()));
+        StopAdvice advice = new StopAdvice(mode, liveQuotas, commands);
+        this.leaks = new LeakLog(clients, advice);
+        this.quota = new ProducerIdQuota(context, engine, liveQuotas, users, clients, leaks, throttles);
+        this.member = budget.newMember(context, heapAdapter, clients::leaks);
         HeapGuard heap = member.guard();
         this.waits = new TransactionalWaits(context, quota);
         this.newTransactionalIds = new NewTransactionalIds(broker.transactions(), quota, waits, heap);
@@ -84,8 +89,7 @@ public final class Guard implements BrokerGuard {
         this.produce =
                 new ProduceGuard(context, broker, quota, waits, users, oldProducers, heap, newTransactionalIds, held);
         this.transactions = new TransactionGuard(broker, quota, waits, oldProducers, heap, newTransactionalIds, held);
-        StopAdvice advice = new StopAdvice(mode, liveQuotas, commands);
-        beans.attribute("StopAdvice", () -> describeStop(advice));
+        beans.attribute("StopAdvice", () -> advice.describe(clients.leaks()));
         beans.attribute("DefaultQuotaPerHour", liveQuotas::defaultPerHour);
         beans.attribute("OwnQuotas", liveQuotas::users);
         beans.attribute("RefusedQuotas", liveQuotas::refused);
@@ -101,16 +105,9 @@ public final class Guard implements BrokerGuard {
         }
     }
 
-    /** Returns the effect and the command that stop the top client, in two lines, or nothing. */
-    private String describeStop(StopAdvice advice) {
-        return member.possibleLeak(user -> clients.hasMany(user, clock.getAsLong()))
-                .flatMap(advice::of)
-                .map(stop -> stop.effect() + ".\n" + stop.command())
-                .orElse("");
-    }
-
     private void start(Context context) {
         scheduler.every(context.settings().sweepMs(), this::sweep);
+        scheduler.every(ThrottleLog.TICK_MS, this::judgeClients);
         scheduler.every(ThrottleLog.TICK_MS, () -> throttles.tick(clock.getAsLong()));
         scheduler.every(ThrottleLog.TICK_MS, users::warnIfAddressesAreIgnored);
         scheduler.every(ThrottleLog.TICK_MS, this::sweepWaiters);
@@ -159,7 +156,11 @@ public final class Guard implements BrokerGuard {
 
     /** The same for a request that commits or aborts a transaction. */
     public boolean interceptEndTransaction(Object request) {
-        return mode.hasEnforced() && intercept(nowMs -> transactions.interceptEnd(request, nowMs));
+        return (mode.allows(Capability.WATCH) || mode.hasEnforced())
+                && intercept(nowMs -> {
+                    transactions.noteEnd(request, nowMs);
+                    return mode.hasEnforced() && transactions.interceptEnd(request, nowMs);
+                });
     }
 
     /** The same for a request for a producer ID. Its thread calls {@link #initHandled} after it. */
@@ -205,6 +206,12 @@ public final class Guard implements BrokerGuard {
         quota.sweep(nowMs);
         clients.sweep(nowMs);
         liveQuotas.retry();
+    }
+
+    private void judgeClients() {
+        long nowMs = clock.getAsLong();
+        clients.judge(member.isShortOfHeap(), nowMs);
+        leaks.update(nowMs);
     }
 
     private void sweepWaiters() {

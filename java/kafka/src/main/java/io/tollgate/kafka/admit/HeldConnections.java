@@ -2,9 +2,9 @@ package io.tollgate.kafka.admit;
 
 import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.Throttle;
+import io.tollgate.kafka.clients.Origin;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.log.Lasting;
-import io.tollgate.kafka.report.ClientGroup;
 import io.tollgate.kafka.report.Context;
 import java.net.InetAddress;
 import java.util.Comparator;
@@ -91,7 +91,7 @@ final class HeldConnections {
         int mutedMs = mute(user, client, waitMs, nowMs);
         if (mutedMs < waitMs && shortage.isNews(nowMs)) {
             AgentLog.warn("Tollgate shortens throttling: too many connections are refused at once, such as that of "
-                    + ClientGroup.nameOf(client) + " of user " + user + ". Further ones are still refused, but muted"
+                    + Origin.of(user, client) + " of user " + user + ". Further ones are still refused, but muted"
                     + " only briefly, so they may use up their retries sooner. The line about the refusals names the"
                     + " cause and the fix");
         }

@@ -23,7 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * <p>Bounded: one entry for each request thread, while it handles such a request.
  */
 final class NewTransactionalIds {
-    private record Paid(String user, Client client, String transactionalId) {}
+    private record Paid(String user, Client client, String transactionalId, long key) {}
 
     private final TransactionAdapter transactions;
     private final ProducerIdQuota quota;
@@ -41,9 +41,10 @@ final class NewTransactionalIds {
 
     /** As {@link TransactionalWaits#charge}. After 0, this thread must call {@link #handled}. */
     int charge(String user, Client client, String transactionalId, int timeoutMs, int leastMs, long nowMs) {
-        int throttleMs = waits.charge(user, client, key(transactionalId), timeoutMs, leastMs, nowMs);
+        long key = key(transactionalId);
+        int throttleMs = waits.charge(user, client, key, timeoutMs, leastMs, nowMs);
         if (throttleMs == 0) {
-            underWay.put(Thread.currentThread(), new Paid(user, client, transactionalId));
+            underWay.put(Thread.currentThread(), new Paid(user, client, transactionalId, key));
         }
         return throttleMs;
     }
@@ -76,16 +77,13 @@ final class NewTransactionalIds {
         long producerId = transactions.producerIdOf(paid.transactionalId);
         if (producerId != BrokerAdapter.NONE) {
             quota.remember(paid.user, producerId, nowMs);
-            heap.admit(
-                    new Requester(paid.user, paid.client, quota.source(paid.client), true),
-                    producerId,
-                    NewEntries.NONE,
-                    nowMs);
+            quota.clients().identify(paid.key, producerId);
+            heap.admit(new Requester(paid.user, quota.source(paid.client), true), producerId, NewEntries.NONE, nowMs);
         }
     }
 
     /** Negative, so it is no producer ID. With a weak hash, a client could get many names for one charge. */
-    private static long key(String transactionalId) {
+    static long key(String transactionalId) {
         try {
             byte[] hash = MessageDigest.getInstance("SHA-256").digest(transactionalId.getBytes(StandardCharsets.UTF_8));
             return ByteBuffer.wrap(hash).getLong() | Long.MIN_VALUE;

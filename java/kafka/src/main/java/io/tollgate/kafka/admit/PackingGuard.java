@@ -5,6 +5,7 @@ import io.tollgate.kafka.admit.heap.BudgetMember;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.report.Context;
+import java.util.List;
 
 /**
  * Protects a broker on which the native library does not load. Only the engine in that library can
@@ -19,7 +20,7 @@ public final class PackingGuard implements BrokerGuard {
 
     public PackingGuard(Settings settings, Budget budget, HeapAdapter adapter) {
         this.context = Context.of(settings, budget.jvm()::nowMs);
-        this.heap = budget.newMember(context, adapter, user -> "");
+        this.heap = budget.newMember(context, adapter, List::of);
         this.status = new Status(context, heap, budget.parts());
         try {
             heap.start(settings);

@@ -29,13 +29,15 @@ record Produce(Object request, String user, Client client, int version, boolean 
     static Produce read(BrokerAdapter broker, Object request) {
         boolean isTransactional = broker.isTransactional(request);
         boolean isDenied = isTransactional && !broker.mayUseTransactionalId(request);
+        List<Write> writes = isDenied ? List.of() : permittedWrites(broker, request);
+        Client client = broker.client(request).writingTo(writes.isEmpty() ? null : writes.get(0).topic);
         return new Produce(
                 request,
                 broker.user(request),
-                isTransactional ? broker.client(request).asTransactional() : broker.client(request),
+                isTransactional ? client.asTransactional() : client,
                 broker.version(request),
                 isTransactional,
-                isDenied ? List.of() : permittedWrites(broker, request));
+                writes);
     }
 
     private static List<Write> permittedWrites(BrokerAdapter broker, Object request) {

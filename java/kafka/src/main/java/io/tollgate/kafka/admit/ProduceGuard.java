@@ -156,8 +156,8 @@ final class ProduceGuard implements AutoCloseable {
     /** Charges the user for each producer ID that is new to the engine and to this broker. */
     private Verdict charge(Produce produce, long nowMs) {
         String user = produce.user();
-        Requester requester = heap.requester(
-                produce.request(), user, produce.client(), quota.source(produce.client()), produce.isTransactional());
+        Requester requester =
+                heap.requester(produce.request(), user, quota.source(produce.client()), produce.isTransactional());
         int waitToOpenMs =
                 needsRoomToOpen(produce.request()) ? heap.openInLogs(requester, openings(produce), nowMs) : 0;
         if (waitToOpenMs > 0) {
@@ -169,6 +169,7 @@ final class ProduceGuard implements AutoCloseable {
             // Before the quota, which knows the producer ID once it has admitted it.
             int throttleMs = heap.waitMs(requester, producer.entries, nowMs);
             if (throttleMs > 0) {
+                quota.countRefused(user, produce.client(), producer.id, nowMs);
                 return new Refuse(Cause.HEAP, throttleMs);
             }
             boolean mayDelay = producers.size() == 1 && !produce.isTransactional();
@@ -216,6 +217,7 @@ final class ProduceGuard implements AutoCloseable {
             }
             if (count(writes, Presence.PRESENT) > 0 || entries > 0 && wasHere(produce, writes, id)) {
                 quota.remember(produce.user(), id, nowMs);
+                quota.clients().addOld(produce.user(), produce.client(), id, nowMs);
                 heap.admit(requester, id, NewEntries.NONE, nowMs);
             } else if (entries > 0) {
                 producers.add(new NewProducer(id, new NewEntries(entries, countBlocked(writes))));

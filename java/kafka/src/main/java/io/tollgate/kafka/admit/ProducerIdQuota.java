@@ -7,6 +7,7 @@ import io.tollgate.Tollgate;
 import io.tollgate.TollgateStats;
 import io.tollgate.TollgateTotals;
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.clients.NewProducers;
 import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
@@ -14,8 +15,8 @@ import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Source;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Context;
+import io.tollgate.kafka.report.LeakLog;
 import io.tollgate.kafka.report.ThrottleLog;
-import io.tollgate.kafka.report.TopClients;
 import java.util.List;
 
 /**
@@ -33,7 +34,8 @@ final class ProducerIdQuota implements AutoCloseable {
     private final Users users;
     private final UsersWithoutRoom withoutRoom;
     private final ClientBuckets clientBuckets;
-    private final TopClients clients;
+    private final NewProducers clients;
+    private final LeakLog leaks;
     private final ThrottleLog throttles;
     private final Faults faults;
     private final CurrentMode mode;
@@ -44,13 +46,15 @@ final class ProducerIdQuota implements AutoCloseable {
             Tollgate engine,
             LiveQuotas quotas,
             Users users,
-            TopClients clients,
+            NewProducers clients,
+            LeakLog leaks,
             ThrottleLog throttles) {
         this.engine = engine;
         this.users = users;
         this.withoutRoom = new UsersWithoutRoom(context.settings());
         this.clientBuckets = new ClientBuckets(context, quotas, clients);
         this.clients = clients;
+        this.leaks = leaks;
         this.throttles = throttles;
         this.faults = context.faults();
         this.mode = context.mode();
@@ -58,10 +62,11 @@ final class ProducerIdQuota implements AutoCloseable {
     }
 
     /**
-     * Whether the producer ID was charged or remembered within the window. Allocates nothing for a
-     * known ID of a user that the engine holds.
+     * Whether the producer ID was charged or remembered within the window. The question counts as
+     * a use of the producer. Allocates nothing for a known ID of a user that the engine holds.
      */
     boolean isKnown(String user, long producerId, long nowMs) {
+        clients.use(producerId, nowMs);
         Principal kept = users.kept(user);
         Principal principal = kept != null ? kept : users.principal(user, nowMs);
         long decision = engine.touch(principal, producerId, nowMs);
@@ -98,7 +103,7 @@ final class ProducerIdQuota implements AutoCloseable {
         countFault(decision);
         if (Decision.isThrottled(decision) && !bucket.isOverQuota(producerId, nowMs)) {
             withoutRoom.remember(user, producerId, nowMs);
-            countClient(account, client, producerId, false, nowMs);
+            countClient(account, user, client, producerId, false, nowMs);
             return 0;
         }
         if (account.isOfUser()) {
@@ -108,7 +113,7 @@ final class ProducerIdQuota implements AutoCloseable {
         }
         boolean isRefused = Decision.isThrottled(decision) && mode.allows(Capability.THROTTLE);
         if (!Decision.isKnown(decision)) {
-            countClient(account, client, producerId, isRefused, nowMs);
+            countClient(account, user, client, producerId, isRefused, nowMs);
         }
         if (Decision.isThrottled(decision) && !isRefused) {
             remember(user, producerId, nowMs);
@@ -143,17 +148,24 @@ final class ProducerIdQuota implements AutoCloseable {
             return false;
         }
         remember(user, producerId, nowMs);
-        countClient(bucket(user, client, nowMs).account(), client, producerId, false, nowMs);
+        countClient(bucket(user, client, nowMs).account(), user, client, producerId, false, nowMs);
         return true;
     }
 
-    private void countClient(Account account, Client client, long producerId, boolean isRefused, long nowMs) {
-        boolean isFlood = isRefused
-                ? clients.addRefused(account.name(), producerId, client, nowMs)
-                : clients.add(account.name(), producerId, client, nowMs);
-        if (isFlood && account.isOfUser()) {
-            throttles.addFlood(account.user(), nowMs);
+    /** Counts a new producer that was refused for the heap, and so never came to its quota. */
+    void countRefused(String user, Client client, long producerId, long nowMs) {
+        countClient(bucket(user, client, nowMs).account(), user, client, producerId, true, nowMs);
+    }
+
+    private void countClient(
+            Account account, String user, Client client, long producerId, boolean isRefused, long nowMs) {
+        if (clients.add(account, user, client, producerId, isRefused, nowMs)) {
+            leaks.update(nowMs);
         }
+    }
+
+    NewProducers clients() {
+        return clients;
     }
 
     /**
@@ -193,11 +205,13 @@ final class ProducerIdQuota implements AutoCloseable {
         TollgateTotals totals = engine.totals(nowMs);
         TollgateStats main = totals.stats();
         TollgateStats remembered = withoutRoom.totals(nowMs);
-        TollgateStats charged = clientBuckets.totals(nowMs);
+        List<TollgateStats> charged = clientBuckets.totals(nowMs);
         TollgateStats sum = new TollgateStats(
                 main.known() + remembered.known(),
-                main.admitted() + charged.admitted(),
-                main.throttled() + charged.throttled(),
+                main.admitted()
+                        + charged.stream().mapToLong(TollgateStats::admitted).sum(),
+                main.throttled()
+                        + charged.stream().mapToLong(TollgateStats::throttled).sum(),
                 main.reRecorded() + remembered.reRecorded(),
                 main.ghostHits(),
                 main.livePids() + remembered.livePids(),
@@ -205,7 +219,10 @@ final class ProducerIdQuota implements AutoCloseable {
                 main.bytes(),
                 main.fill(),
                 main.falsePositiveRate(),
-                main.ratePerHour() + charged.ratePerHour(),
+                main.ratePerHour()
+                        + charged.stream()
+                                .mapToDouble(TollgateStats::ratePerHour)
+                                .sum(),
                 main.tokens(),
                 main.quotaPerHour());
         return new TollgateTotals(

@@ -82,10 +82,11 @@ final class TransactionGuard {
         }
         String user = broker.user(request);
         Client client = broker.client(request).asTransactional();
-        Requester requester = heap.requester(request, user, client, quota.source(client), true);
+        Requester requester = heap.requester(request, user, quota.source(client), true);
         short errorCode = RefusalCode.COORDINATOR_LOAD_IN_PROGRESS;
         int throttleMs = heap.waitMsForTransactionalId(requester, transactionalId, nowMs);
         if (throttleMs > 0) {
+            quota.countRefused(user, client, NewTransactionalIds.key(transactionalId), nowMs);
             return refuse(request, client, errorCode, Cause.HEAP, throttleMs, nowMs);
         }
         int timeoutMs = transactions.timeoutMs(request);
@@ -116,7 +117,7 @@ final class TransactionGuard {
             return false;
         }
         Client client = broker.client(request).asTransactional();
-        Requester requester = new Requester(broker.user(request), client, quota.source(client), true);
+        Requester requester = new Requester(broker.user(request), quota.source(client), true);
         int throttleMs = heap.openInCoordinator(requester, transactions.openings(request), nowMs);
         return throttleMs > 0
                 && refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);
@@ -140,10 +141,11 @@ final class TransactionGuard {
         }
         newIds.rememberPaid(user, nowMs);
         Client client = broker.client(request).asTransactional();
-        Requester requester = heap.requester(request, user, client, quota.source(client), true);
+        Requester requester = heap.requester(request, user, quota.source(client), true);
         NewEntries entry = heap.entryAtCoordinator();
         int throttleMs = heap.waitMs(requester, entry, nowMs);
         if (throttleMs > 0) {
+            quota.countRefused(user, client, producerId, nowMs);
             return refuse(request, client, RefusalCode.CONCURRENT_TRANSACTIONS, Cause.HEAP, throttleMs, nowMs);
         }
         throttleMs = waits.charge(user, client, producerId, transactions.timeoutMs(request), 0, nowMs);
@@ -169,6 +171,11 @@ final class TransactionGuard {
             waits.warnOfLoss(user, client, heap::describeGauge, nowMs);
         }
         return true;
+    }
+
+    /** Notes the end of a transaction. With KIP-890, a coordinator sees no other request of it. */
+    void noteEnd(Object request, long nowMs) {
+        quota.clients().use(transactions.producerId(request), nowMs);
     }
 
     /**

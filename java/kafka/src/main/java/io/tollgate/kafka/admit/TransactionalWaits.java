@@ -2,10 +2,10 @@ package io.tollgate.kafka.admit;
 
 import io.tollgate.kafka.admit.ProducerIdQuota.Sender;
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.clients.Origin;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.log.AgentLog;
-import io.tollgate.kafka.report.ClientGroup;
 import io.tollgate.kafka.report.Context;
 import java.util.HashMap;
 import java.util.Map;
@@ -132,9 +132,9 @@ final class TransactionalWaits {
         if (isDue(nextPassLineMs, nowMs)) {
             AgentLog.warn((key < 0 ? "Tollgate lets a new transactional ID pass" : "Tollgate lets a transaction pass")
                     + " over the quota of " + quota.bucket(user, client, nowMs).account() + ": "
-                    + ClientGroup.nameOf(client) + " waits for at most "
+                    + Origin.of(user, client) + " waits for at most "
                     + longestMs(timeoutMs) + " ms, so that no open transaction of it times out. Let the client use"
-                    + " its transactional IDs again, or raise the quota. For an hour, further ones are only counted"
+                    + " its transactional IDs again. For an hour, further ones are only counted"
                     + " (JMX kafka.server:type=ProducerIds, attribute UnchargedTransactionalIds)");
         }
     }
@@ -143,7 +143,7 @@ final class TransactionalWaits {
     void warnOfLoss(String user, Client client, Supplier<String> gauge, long nowMs) {
         if (isDue(nextLossLineMs, nowMs)) {
             AgentLog.warn("Tollgate refuses transactional producers of user " + user + " to save the heap: "
-                    + gauge.get() + ". If " + ClientGroup.nameOf(client)
+                    + gauge.get() + ". If " + Origin.of(user, client)
                     + " has another transaction open, Kafka may abort it"
                     + " for its timeout. Flink's exactly-once sink then loses records. Stop the client that adds"
                     + " most, or give the broker more heap");

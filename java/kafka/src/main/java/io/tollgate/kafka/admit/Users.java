@@ -2,11 +2,12 @@ package io.tollgate.kafka.admit;
 
 import io.tollgate.Principal;
 import io.tollgate.Tollgate;
+import io.tollgate.kafka.clients.NewProducers;
+import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.AgentLog;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
-import io.tollgate.kafka.report.TopClients;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -29,11 +30,11 @@ final class Users {
     /** The engine has up to twice {@code max.users}: those with a quota of their own are extra. */
     private final int maxUsers;
 
-    private final TopClients clients;
+    private final NewProducers clients;
     private final ConcurrentHashMap<String, User> users = new ConcurrentHashMap<>();
     private final AtomicBoolean hasWarnedOfAddresses = new AtomicBoolean();
 
-    Users(Context context, Tollgate engine, TopClients clients) {
+    Users(Context context, Tollgate engine, NewProducers clients) {
         this.clock = context.clock();
         this.engine = engine;
         this.beans = context.beans();
@@ -80,7 +81,7 @@ final class Users {
                     name,
                     () -> engine.stats(user.principal(), clock.getAsLong()),
                     user.delayed()::sum,
-                    () -> clients.describe(name, clock.getAsLong()));
+                    () -> clients.describe(Account.ofUser(name), clock.getAsLong()));
         }
     }
 

@@ -121,6 +121,9 @@ final class KafkaTransactions implements TransactionAdapter {
         if (body instanceof AddOffsetsToTxnRequest offsets) {
             return offsets.data().producerId();
         }
+        if (body instanceof EndTxnRequest end) {
+            return end.data().producerId();
+        }
         return body.version() < ADD_PARTITIONS_BY_BROKERS
                 ? ((AddPartitionsToTxnRequest) body).data().v3AndBelowProducerId()
                 : BrokerAdapter.NONE;

@@ -27,7 +27,8 @@ public interface TransactionAdapter {
     long producerIdOf(String transactionalId);
 
     /**
-     * The producer ID of a request that adds; {@link BrokerAdapter#NONE} if only brokers send such.
+     * The producer ID of a request that adds or ends; {@link BrokerAdapter#NONE} if only brokers
+     * send such.
      */
     long producerId(Object request);
 

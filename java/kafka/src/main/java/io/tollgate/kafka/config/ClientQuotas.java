@@ -54,7 +54,14 @@ public final class ClientQuotas {
     /** Returns the quota per hour that has exactly this name, or null. */
     Double get(Users users, String name) {
         SortedMap<ClientName, Double> ofUsers = quotas.get(users);
-        return ofUsers == null ? null : ofUsers.get(ClientName.parse(name));
+        if (ofUsers != null) {
+            for (Map.Entry<ClientName, Double> quota : ofUsers.entrySet()) {
+                if (quota.getKey().name().equals(name)) {
+                    return quota.getValue();
+                }
+            }
+        }
+        return null;
     }
 
     /** Returns the name of these users' quota for a client ID, or null if they have none. */

@@ -246,18 +246,21 @@ public final class LiveQuotas {
         return name != null ? new Account(null, name) : Account.ofUser(user);
     }
 
-    /**
-     * Whether a quota for these clients would apply to this client ID, and lower its limit.
-     *
-     * @param user null for a quota that all users share
-     */
-    public synchronized boolean wouldLimit(String user, String clientId, double perHour) {
-        if (user != null) {
-            return !(of(accountOf(user, clientId)).perHour() <= perHour);
+    /** Whether a new quota for an account of clients would be the one that applies to a client. */
+    public synchronized boolean wouldApply(Account account, String user, String clientId) {
+        if (account.user() == null && !isLeftToAllUsers(user, clientId)) {
+            return false;
         }
-        String name = clients.nameFor(Users.ALL, clientId);
-        double now = name == null ? defaultPerHour() : clients.get(Users.ALL, name);
-        return defaultQuota == null && !(now <= perHour);
+        String rival = clients.nameFor(Users.named(account.user()), clientId);
+        return rival == null
+                || ClientName.MOST_SPECIFIC_FIRST.compare(ClientName.parse(account.clientId()), ClientName.parse(rival))
+                        <= 0;
+    }
+
+    /** Whether no quota of a named user or of the default user applies to this client. */
+    private boolean isLeftToAllUsers(String user, String clientId) {
+        Account account = findAccount(user, clientId);
+        return account.user() == null || account.isOfUser() && defaultQuota == null && !quotas.containsKey(user);
     }
 
     /**
@@ -291,6 +294,11 @@ public final class LiveQuotas {
             perHour = clients.get(Users.EACH, account.clientId());
         }
         return new InForce(perHour == null ? Double.NaN : perHour, KEY);
+    }
+
+    /** Whether an account of clients has its quota from an entity with the default user. */
+    public synchronized boolean isOfDefaultUser(Account account) {
+        return clients.get(Users.named(account.user()), account.clientId()) == null;
     }
 
     /** Users with a quota of their own. */

@@ -24,4 +24,14 @@ public enum Source {
                 ? 0xffff_0000_0000L | Integer.toUnsignedLong(bytes.getInt())
                 : bytes.getLong();
     }
+
+    /** Returns the IPv4 address or the IPv6 network for which {@link #of} has returned a number. */
+    public static String describe(long source) {
+        if (source >>> Integer.SIZE == 0xffff) {
+            return (source >> 24 & 0xff) + "." + (source >> 16 & 0xff) + "." + (source >> 8 & 0xff) + "."
+                    + (source & 0xff);
+        }
+        return String.format(
+                "%x:%x:%x:%x::/64", source >>> 48, source >> 32 & 0xffff, source >> 16 & 0xffff, source & 0xffff);
+    }
 }

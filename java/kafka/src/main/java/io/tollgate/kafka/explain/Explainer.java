@@ -3,7 +3,6 @@ package io.tollgate.kafka.explain;
 import io.tollgate.kafka.admit.heap.AdmissionListener;
 import io.tollgate.kafka.admit.heap.Ledger;
 import io.tollgate.kafka.explain.pressure.BrokerNotes;
-import io.tollgate.kafka.explain.pressure.ClientCharges;
 import io.tollgate.kafka.explain.pressure.Forecaster;
 import io.tollgate.kafka.explain.pressure.HeapDiagnostics;
 import io.tollgate.kafka.explain.pressure.StepMessages;
@@ -11,11 +10,8 @@ import io.tollgate.kafka.explain.pressure.StepReporter;
 import io.tollgate.kafka.explain.removal.RemovalCheck;
 import io.tollgate.kafka.explain.removal.RemovalEstimate;
 import io.tollgate.kafka.jvm.Jvm;
-import io.tollgate.kafka.keep.plan.Amounts;
-import io.tollgate.kafka.keep.plan.Plan;
 import io.tollgate.kafka.keep.plan.Policy;
 import io.tollgate.kafka.keep.state.HeapState;
-import io.tollgate.kafka.report.Member;
 
 /**
  * Tells the operator what happens to producer state, in the log and in JMX. It puts those parts
@@ -24,7 +20,6 @@ import io.tollgate.kafka.report.Member;
 public final class Explainer implements AdmissionListener {
     private final HeapState heap;
     private final BrokerNotes notes = new BrokerNotes();
-    private final ClientCharges clientCharges = new ClientCharges();
     private final StockLimitLog stockLimitLog = new StockLimitLog();
     private final HeapLog heapLog;
     private final DiskLog diskLog;
@@ -38,16 +33,11 @@ public final class Explainer implements AdmissionListener {
         this.heap = heap;
         heapLog = new HeapLog(heap);
         diskLog = new DiskLog(heap.jvm());
-        diagnostics = new HeapDiagnostics(heap, ledger, clientCharges, notes);
+        diagnostics = new HeapDiagnostics(heap, ledger, notes);
         steps = new StepReporter(heap.planner(), diagnostics);
         forecaster = new Forecaster(heap, diagnostics, steps);
         removal = new RemovalEstimate(heap);
         removalCheck = new RemovalCheck(heap);
-    }
-
-    @Override
-    public void charged(String user, Member client, Amounts amounts, Plan plan, long nowMs) {
-        clientCharges.add(user, client, amounts, plan, nowMs);
     }
 
     @Override
@@ -57,7 +47,6 @@ public final class Explainer implements AdmissionListener {
 
     /** Updates what follows from the idle times of the logs. The caller holds no log's lock. */
     public void sampled(long nowMs) {
-        clientCharges.sweep(nowMs);
         removal.update(nowMs);
     }
 

@@ -44,12 +44,33 @@ public final class QuotaCommand {
         if (!canName(account)) {
             return " for all users with " + Setting.RATE.key + ": kafka-configs cannot name this one";
         }
-        return ", with the agent in KAFKA_OPTS: " + ENVIRONMENT + of(account, 2 * perHour);
+        return login() + ". Run: " + ENVIRONMENT + of(account, 2 * perHour);
     }
 
-    /** Whether the command can name the user. It would take a blank name for the default user. */
+    /** Returns a further sentence if the command's listener needs a login or TLS, or else "". */
+    String login() {
+        Map<String, ?> now = properties.get();
+        String listener = forClients(now).name;
+        String protocol = split(now.get("listener.security.protocol.map")).stream()
+                .map(pair -> pair.split("\\s*:\\s*"))
+                .filter(pair -> pair.length == 2 && pair[0].equalsIgnoreCase(listener))
+                .map(pair -> pair[1])
+                .findFirst()
+                .orElse(listener);
+        if (protocol.equalsIgnoreCase("PLAINTEXT")) {
+            return "";
+        }
+        return ". The listener needs " + protocol.toUpperCase(Locale.ROOT)
+                + ", so add --command-config with the properties file of an admin's login";
+    }
+
+    /**
+     * Whether the command can name an account. It would take a blank name for the default user, and
+     * no command line can have a zero byte.
+     */
     static boolean canName(Account account) {
-        return account.user() == null || !account.user().isBlank();
+        return (account.user() == null || !account.user().isBlank())
+                && account.name().indexOf('\0') < 0;
     }
 
     private static String ownJar() {

@@ -1,54 +1,88 @@
 package io.tollgate.kafka.report;
 
+import io.tollgate.kafka.clients.Leak;
 import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.ClientName;
 import io.tollgate.kafka.config.CurrentMode;
 import io.tollgate.kafka.config.LiveQuotas;
-import io.tollgate.kafka.log.AgentLog;
+import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
-/** Advises the quota that stops one leaking application, and spares the user's other clients. */
+/** Advises the quota that stops one leak, and spares all clients with other IDs. */
 public record StopAdvice(CurrentMode mode, LiveQuotas quotas, QuotaCommand commands) {
-    /** The quota: enough for most applications' restarts, and a twentieth of a flood's rate. */
-    static final int PER_HOUR = 100;
-
-    /** The client IDs that the common libraries send if an application sets none. */
-    private static final Set<String> DEFAULT_IDS = Set.of("producer-*", "rdkafka", "sarama", "kgo", "kafkajs");
-
     /**
-     * The advice for one application. Each of its two parts is one line.
+     * The advice for one leak. Each of its two parts is one line.
      *
-     * @param effect what the command does and costs, without a final full stop
+     * @param text what the command does and whom it hits, or why there is none
+     * @param command null if there is none
      */
-    public record Stop(String effect, String command) {}
+    record Stop(String text, String command) {}
 
-    /**
-     * Returns the advice, unless a quota would not stop this application or cannot single it out.
-     * A quota only delays transactional producers, and a job such as Flink's needs all of them.
-     */
-    public Optional<Stop> of(Suspect suspect) {
-        ClientName name = suspect.quotaName();
-        Account account = new Account(suspect.user(), name.name());
-        boolean isTelling = name.hasWildcard()
+    /** Returns the JMX attribute: the text for the first leak, and in a second line any command. */
+    public String describe(List<Leak> leaks) {
+        if (leaks.isEmpty()) {
+            return "";
+        }
+        Stop stop = of(leaks.get(0));
+        long further =
+                leaks.stream().skip(1).filter(leak -> !leak.isHeld(quotas)).count();
+        return stop.text + "."
+                + (further == 0 ? "" : " Further leaks: " + further + ". Search the log for 'Tollgate sees a flood'.")
+                + (stop.command == null ? "" : "\n" + stop.command);
+    }
+
+    Stop of(Leak leak) {
+        String inMode = mode.allows(Capability.THROTTLE) ? "" : ". A quota holds only in mode enforce";
+        if (leak.isHeld(quotas) && !leak.example().isTransactional()) {
+            return new Stop("A quota already limits it. Keep that quota until the client is fixed" + inMode, null);
+        }
+        Optional<String> obstacle = obstacle(leak);
+        if (obstacle.isPresent()) {
+            return new Stop("There is no command to stop it, because " + obstacle.get(), null);
+        }
+        String text = "To stop a leak, limit " + leak.title() + " to " + Leak.STOP_PER_HOUR
+                + " new producer IDs per hour on each broker. That client's messages can then fail" + inMode
+                + ". All applications with this ID share the quota, so check that it is no library's default"
+                + (leak.others().isEmpty() ? "" : ". It would also hit " + leak.others())
+                + commands.login();
+        return new Stop(text, QuotaCommand.ENVIRONMENT + commands.of(accountOf(leak), Leak.STOP_PER_HOUR));
+    }
+
+    private static Account accountOf(Leak leak) {
+        return new Account(leak.user(), leak.name().name());
+    }
+
+    /** Returns why no quota can stop just this leak, and what to do instead. */
+    private Optional<String> obstacle(Leak leak) {
+        String instead = ". Stop the application instead";
+        ClientName name = leak.name();
+        if (leak.example().isTransactional()) {
+            return Optional.of("a quota only delays transactional producers" + instead);
+        }
+        if (name == null) {
+            return Optional.of("its client IDs vary so much that a name for them would match others, too" + instead);
+        }
+        if (!isTelling(name)) {
+            return Optional.of("its client ID has no word that tells it from other applications" + instead);
+        }
+        if (!leak.example().hasWholeId() || !QuotaCommand.canName(accountOf(leak))) {
+            return Optional.of("kafka-configs cannot name its user or client ID" + instead);
+        }
+        if (!quotas.isAvailable()) {
+            return Optional.of("this broker cannot hear of " + LiveQuotas.KEY + instead);
+        }
+        if (!quotas.wouldApply(
+                accountOf(leak), leak.example().user(), leak.example().id())) {
+            return Optional.of("another " + LiveQuotas.KEY + " would come first (docs/quotas.md). Lower that one, or"
+                    + " stop the application");
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isTelling(ClientName name) {
+        return name.hasWildcard()
                 ? name.plainText().codePoints().anyMatch(Character::isLetter)
                 : !name.plainText().isBlank();
-        if (suspect.isTransactional()
-                || !isTelling
-                || !QuotaCommand.canName(account)
-                || !quotas.isAvailable()
-                || !quotas.wouldLimit(suspect.user(), suspect.example(), PER_HOUR)) {
-            return Optional.empty();
-        }
-        String whom = "client.id " + ClientGroup.quote(name.name())
-                + (suspect.user() == null ? "" : " of user " + AgentLog.oneLine(suspect.user()));
-        String effect = "To stop a leak, limit " + whom + " to " + PER_HOUR + " new producer IDs per hour on each"
-                + " broker. That client's messages can then fail"
-                + (DEFAULT_IDS.contains(name.name())
-                        ? ", and so can those of other applications with this default ID"
-                        : "")
-                + (mode.allows(Capability.THROTTLE) ? "" : ". The quota holds only in mode enforce");
-        return Optional.of(new Stop(effect, QuotaCommand.ENVIRONMENT + commands.of(account, PER_HOUR)));
     }
 }

@@ -1,6 +1,8 @@
 package io.tollgate.kafka.report;
 
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.clients.NewProducers;
+import io.tollgate.kafka.clients.WaitingClients;
 import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.config.Capability;
 import io.tollgate.kafka.config.CurrentMode;
@@ -20,8 +22,8 @@ import java.util.stream.Stream;
 /**
  * Writes who is throttled into the broker's log. A user's first throttled request is logged at
  * once, and after that at most one line per minute. The line has the number of requests since the
- * last one, the quota, the command that raises it, the user's {@link TopClients}, and its
- * {@link WaitingClients}. Clients with a quota of their own count as one more user here.
+ * last one, the quota, who uses it, the {@link WaitingClients}, and what to do.
+ * Clients with a quota of their own count as one more user here.
  *
  * <p>Bounds: each minute at most {@value #LINES} users get a line, those with the most requests
  * first, and one more line sums up the others. It keeps as many users as may have a quota, and only
@@ -90,9 +92,8 @@ public final class ThrottleLog {
 
     private final CurrentMode mode;
     private final LiveQuotas quotas;
-    private final TopClients clients;
+    private final NewProducers clients;
     private final QuotaCommand raise;
-    private final StopAdvice stopAdvice;
     private final Faults faults;
     private final int maxUsers;
     private final WaitingClients waiting = new WaitingClients();
@@ -106,15 +107,14 @@ public final class ThrottleLog {
     private long minuteEndsMs = MINUTE_MS;
 
     /** In the modes pack and observe nobody is throttled, and the lines say who would have been. */
-    public ThrottleLog(Context context, LiveQuotas quotas, TopClients clients, QuotaCommand raise) {
+    public ThrottleLog(Context context, LiveQuotas quotas, NewProducers clients, QuotaCommand raise) {
         this.mode = context.mode();
         this.quotas = quotas;
         this.clients = clients;
         this.raise = raise;
-        this.stopAdvice = new StopAdvice(mode, quotas, raise);
         this.faults = context.faults();
         this.maxUsers = context.settings().maxUsers();
-        context.beans().attribute("DroppedClientCounts", () -> clients.dropped() + waiting.dropped());
+        context.beans().attribute("DroppedClientCounts", () -> clients.evicted() + waiting.evicted());
         context.beans().attribute("RefusedForQuota", refused::get);
     }
 
@@ -124,7 +124,7 @@ public final class ThrottleLog {
             refused.incrementAndGet();
         }
         try {
-            waiting.add(account.name(), client);
+            waiting.add(account, client);
         } catch (Throwable e) {
             faults.add(e);
         }
@@ -140,32 +140,6 @@ public final class ThrottleLog {
         } catch (Throwable e) {
             faults.add(e);
         }
-    }
-
-    /**
-     * One of the user's applications creates producers in a loop. Only a user without a quota needs
-     * a line.
-     */
-    public void addFlood(String userName, long nowMs) {
-        if (Double.isNaN(quotas.of(userName).perHour())) {
-            warnOfFlood("user " + userName + ", who has no quota. It", userName, nowMs);
-        }
-    }
-
-    /** An application may have a user for each pod. A quota for each user hardly slows it. */
-    private void warnOfSpreadFlood(long nowMs) {
-        if (clients.takeSpreadFlood(nowMs)) {
-            warnOfFlood("several users. Together they", TopClients.ALL_USERS, nowMs);
-        }
-    }
-
-    private void warnOfFlood(String who, String userName, long nowMs) {
-        AgentLog.warn("Tollgate sees a flood of new producer IDs from " + who + " brought "
-                + clients.describe(userName, nowMs) + ". Let the client reuse producers and transactional IDs"
-                + clients.suspect(userName, nowMs)
-                        .flatMap(stopAdvice::of)
-                        .map(stop -> ". " + stop.effect() + ". Run: " + stop.command())
-                        .orElse(""));
     }
 
     private void addFirst(Account account, long nowMs) {
@@ -184,7 +158,7 @@ public final class ThrottleLog {
             users.remove(userName, other);
         }
         if (takeLine() && added.claimLine(nowMs)) {
-            log(userName, added, nowMs);
+            log(added, nowMs);
         }
     }
 
@@ -205,7 +179,7 @@ public final class ThrottleLog {
                     users.remove(entry.getKey(), user);
                 } else if (takeLine()) {
                     if (user.claimLine(nowMs)) {
-                        log(entry.getKey(), user, nowMs);
+                        log(user, nowMs);
                     }
                 } else if (minuteOver) {
                     others++;
@@ -213,23 +187,23 @@ public final class ThrottleLog {
                 }
             }
             if (minuteOver) {
-                waiting.retain(users::containsKey);
+                waiting.retain(account -> users.containsKey(account.name()));
                 logOthers(others, hasUncountedUsers, othersRequests);
             } else {
                 othersUnlogged.addAndGet(othersRequests);
             }
-            warnOfSpreadFlood(nowMs);
         } catch (Throwable e) {
             faults.add(e);
         }
     }
 
-    /** The users that were throttled within the last minute or two. */
+    /** The users that were throttled within the last minute or two, and have no leak. */
     public Stream<String> recentUsers() {
         return users.values().stream()
                 .map(user -> user.account)
                 .filter(Account::isOfUser)
-                .map(Account::user);
+                .map(Account::user)
+                .filter(user -> !clients.hasLeak(user));
     }
 
     /** Users in the map. */
@@ -255,7 +229,7 @@ public final class ThrottleLog {
         return linesLeft.get() > 0 && linesLeft.getAndDecrement() > 0;
     }
 
-    private void log(String userName, User user, long nowMs) {
+    private void log(User user, long nowMs) {
         // Another thread may have a later time.
         long overMs = Math.max(0, nowMs - user.sinceMs);
         long requests = user.takeUnlogged(nowMs);
@@ -268,10 +242,10 @@ public final class ThrottleLog {
         user.quota = quota;
         String counted =
                 requests == 1 ? " (1 request)" : " (" + requests + " requests in " + (overMs + 999) / 1_000 + " s)";
-        String who = clients.describe(userName, nowMs);
+        String who = clients.describe(user.account, nowMs);
         String tried = who.isEmpty() ? "" : ". It tried " + who;
-        String waiters = waiting.take(userName, clients.onlyClient(userName, nowMs));
-        if (!waiters.isEmpty()) {
+        String waiters = waiting.take(user.account);
+        if (!waiters.isEmpty() && !who.endsWith("100 % from " + waiters)) {
             tried += (mode.allows(Capability.THROTTLE) ? ". Waiting: " : ". Would wait: ") + waiters;
         }
         if (Double.isNaN(quota.perHour())) {
@@ -284,11 +258,26 @@ public final class ThrottleLog {
             write(user.account + counted + tried + ". Meanwhile its quota was changed to " + terms);
         } else {
             write(user.account + counted + ". It exceeded its quota of " + terms + tried
-                    + ". Let the client reuse producers and transactional IDs, or "
-                    + (quotas.isAvailable()
-                            ? "raise the quota" + raise.toRaise(user.account, quota.perHour())
-                            : "raise " + Setting.RATE.key + " with kafka-configs.sh --entity-type brokers"));
+                    + ". Let the client reuse producers and transactional IDs. "
+                    + adviceOn(user.account, quota, nowMs));
         }
+    }
+
+    /** A client ID's quota is the stop of a leak, so no line offers to raise one. */
+    private String adviceOn(Account account, LiveQuotas.InForce quota, long nowMs) {
+        if (!account.isOfUser()) {
+            return "Keep this quota for as long as the client leaks";
+        }
+        if (clients.hasLeak(account.user())) {
+            return "Keep this quota, because a client leaks. The command status says how to stop only that one";
+        }
+        if (clients.abandonsMost(account, nowMs)) {
+            return "Keep this quota for now, because most of those producers have not written again";
+        }
+        return "Only if it does so already, "
+                + (quotas.isAvailable()
+                        ? "raise the quota" + raise.toRaise(account, quota.perHour())
+                        : "raise " + Setting.RATE.key + " with kafka-configs.sh --entity-type brokers");
     }
 
     private void logOthers(long users, boolean hasUncountedUsers, long requests) {

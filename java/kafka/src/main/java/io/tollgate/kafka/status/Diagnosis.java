@@ -31,12 +31,20 @@ final class Diagnosis {
 
     static Row of(String broker, Reading reading) {
         Diagnosis diagnosis = new Diagnosis(reading);
+        diagnosis.checkLeak();
         diagnosis.checkHeap();
         diagnosis.checkRemoval();
         diagnosis.checkQuotas();
         diagnosis.checkAgent();
         String next = diagnosis.next.isEmpty() ? null : String.join(" ", diagnosis.next);
         return new Row(broker, Node.UNKNOWN, diagnosis.health, String.join("; ", diagnosis.now), next, null, reading);
+    }
+
+    private void checkLeak() {
+        if (reading.stopAdvice() != null) {
+            now.add("has a leaking client");
+            advise(Health.WARNING, "Let the leaking client reuse its producers. Until then, follow the advice 'stop'.");
+        }
     }
 
     private void checkHeap() {
@@ -70,7 +78,7 @@ final class Diagnosis {
         } else if (reading.count("PackedEntries") + reading.count("PackedTransactionalIds") > 0) {
             now.add("keeps producers packed");
             advise(Health.OK, fix());
-        } else {
+        } else if (now.isEmpty()) {
             now.add("watches");
         }
         if (reading.count("HeapLimitPercent") >= NEAR_LIMIT_PERCENT) {

@@ -34,6 +34,7 @@ final class Json {
                 field("top_client", reading.text("HeapTopClient")),
                 field("now", row.now()),
                 field("next", row.next()),
+                field("stop", reading.stopAdvice()),
                 field("stop_command", reading.stopCommand()),
                 field("error", row.error()));
         return "  {" + String.join(", ", fields) + "}";

@@ -132,8 +132,8 @@ record Reading(Map<String, Object> attributes, int usersAtQuota, int clientsAtQu
         return answer == null || answer.startsWith("Unknown") ? null : Boolean.valueOf(answer.startsWith("Yes"));
     }
 
-    /** Returns what the command that stops the top client does, or null if there is none. */
-    String stopEffect() {
+    /** Returns how to stop the leak that the broker names, or null if it names none. */
+    String stopAdvice() {
         return lineOfStopAdvice(0);
     }
 
@@ -144,7 +144,7 @@ record Reading(Map<String, Object> attributes, int usersAtQuota, int clientsAtQu
     private String lineOfStopAdvice(int index) {
         String advice = text("StopAdvice");
         String[] lines = advice == null ? new String[0] : advice.split("\n");
-        return lines.length == 2 ? lines[index] : null;
+        return index < lines.length ? lines[index] : null;
     }
 
     /** @return null if the agent does not say */

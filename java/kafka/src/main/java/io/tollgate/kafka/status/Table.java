@@ -44,12 +44,14 @@ final class Table {
         return topic == null && isInTopics ? "none stands out: the " + kind + " are spread over several topics" : topic;
     }
 
-    /** The command has a line of its own, and is never cut, so that it can be copied. */
+    /** The advice says whom the command hits, so neither is cut. The command has its own line. */
     private static String stop(Reading reading) {
-        if (reading.stopCommand() == null) {
+        if (reading.stopAdvice() == null) {
             return "";
         }
-        return detail("stop:", reading.stopEffect()) + " ".repeat(10) + Ascii.escape(reading.stopCommand()) + "\n";
+        String command =
+                reading.stopCommand() == null ? "" : " ".repeat(10) + Ascii.escape(reading.stopCommand()) + "\n";
+        return String.format("  %-7s %s\n", "stop:", safe(reading.stopAdvice())) + command;
     }
 
     /** Returns whether the agent can be removed, and whom that would cost, or null if unknown. */
@@ -136,8 +138,12 @@ final class Table {
         if (text == null) {
             return "-";
         }
-        // With a run of spaces, a text that wraps could look like a row of its own.
-        String safe = Ascii.escape(text).replaceAll(" +", " ");
+        String safe = safe(text);
         return safe.length() > MOST_CHARACTERS ? safe.substring(0, MOST_CHARACTERS) + "..." : safe;
+    }
+
+    /** With a run of spaces, a text that wraps could look like a row of its own. */
+    private static String safe(String text) {
+        return Ascii.escape(text).replaceAll(" +", " ");
     }
 }

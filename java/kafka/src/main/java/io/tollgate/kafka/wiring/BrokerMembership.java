@@ -4,6 +4,7 @@ import io.tollgate.kafka.admit.heap.Budget;
 import io.tollgate.kafka.admit.heap.BudgetMember;
 import io.tollgate.kafka.admit.heap.HeapGuard;
 import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.clients.Leak;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.explain.Explainer;
@@ -19,10 +20,9 @@ import io.tollgate.kafka.keep.state.StockLimit;
 import io.tollgate.kafka.keep.state.Usage;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
-import io.tollgate.kafka.report.Suspect;
+import java.util.List;
 import java.util.Optional;
-import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
 
 /**
  * One broker's membership in the JVM's {@link HeapBudget}, from its startup to its shutdown. It
@@ -40,19 +40,19 @@ final class BrokerMembership implements BudgetMember {
     private final HeapGuard guard;
 
     /** Registers the JMX attributes. See {@link Budget#newMember}. */
-    BrokerMembership(Context context, HeapBudget budget, HeapAdapter adapter, UnaryOperator<String> newIds) {
+    BrokerMembership(Context context, HeapBudget budget, HeapAdapter adapter, Supplier<List<Leak>> leaks) {
         this.budget = budget;
         this.planner = budget.heap.planner();
         this.usage = budget.heap.usage();
         this.explainer = budget.explainer;
         this.diagnostics = explainer.diagnostics();
-        this.broker = adapter == null ? null : new GuardedBroker(adapter, newIds);
+        this.broker = adapter == null ? null : new GuardedBroker(adapter, leaks);
         long maxThrottleMs = context.settings().whole(Setting.MAX_THROTTLE);
         this.guard = budget.newGuard(adapter, maxThrottleMs);
-        addAttributes(context.beans());
+        addAttributes(context.beans(), () -> leaks.get().stream().findFirst());
     }
 
-    private void addAttributes(Beans beans) {
+    private void addAttributes(Beans beans, Supplier<Optional<Leak>> leak) {
         StockLimit stockLimit = budget.heap.stockLimit();
         StoreFiles storeFiles = budget.keeper.storage().storeFiles();
         beans.attribute("HeapBudgetBytes", () -> planner.policy().limits().budget());
@@ -64,9 +64,9 @@ final class BrokerMembership implements BudgetMember {
         beans.attribute("TransactionalIdBytes", () -> snapshot().current().of(Kind.TRANSACTIONAL_IDS));
         beans.attribute("HeapFailoverBytes", () -> snapshot().failoverBytes());
         beans.attribute("HeapTopKind", diagnostics::topKind);
-        beans.attribute("HeapTopTopic", diagnostics::topTopic);
-        beans.attribute("HeapTopClient", diagnostics::topClient);
-        beans.attribute("HeapTopSource", diagnostics::topSource);
+        beans.attribute("HeapTopTopic", () -> diagnostics.topTopic(leak.get()));
+        beans.attribute("HeapTopClient", () -> diagnostics.topClient(leak.get()));
+        beans.attribute("HeapTopSource", () -> diagnostics.topSource(leak.get()));
         beans.attribute("HeapFix", diagnostics::fix);
         beans.attribute("PackedEntries", usage::packedEntries);
         beans.attribute("PackedTransactionalIds", () -> usage.ids().packed());
@@ -88,7 +88,11 @@ final class BrokerMembership implements BudgetMember {
         beans.attribute(
                 "RemovalIdleSeconds", () -> Math.floorDiv(explainer.removal().idleMs(), 1_000L));
         beans.attribute("RemovalHeapBytes", stockLimit::removalHeapBytes);
-        beans.removalAnswer(broker == null ? () -> RemovalCheck.CANNOT_TELL : explainer.removalCheck()::answer);
+        beans.removalAnswer(() -> leak.get().isPresent()
+                ? RemovalCheck.LEAKS
+                : broker == null
+                        ? RemovalCheck.CANNOT_TELL
+                        : explainer.removalCheck().answer());
         beans.attribute("HeapRefusals", guard::refusalsDecided);
         beans.attribute("RefusedForHeap", guard::refusalsSent);
         beans.attribute("HeapSharedAccounts", budget.ledger::sharedAccountUses);
@@ -110,10 +114,8 @@ final class BrokerMembership implements BudgetMember {
     }
 
     @Override
-    public Optional<Suspect> possibleLeak(Predicate<String> hasManyIds) {
-        return diagnostics
-                .topClientOfEntries()
-                .filter(suspect -> usage.packedEntries() > 0 || hasManyIds.test(suspect.user()));
+    public boolean isShortOfHeap() {
+        return diagnostics.isShortOfHeap();
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.tollgate.kafka.admit.heap.Ledger;
 import io.tollgate.kafka.admit.heap.Refuser;
 import io.tollgate.kafka.admit.seen.OldProducers;
 import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.clients.Leak;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.explain.Explainer;
@@ -28,8 +29,9 @@ import io.tollgate.kafka.keep.pack.Merger;
 import io.tollgate.kafka.keep.plan.Policy;
 import io.tollgate.kafka.keep.state.HeapState;
 import io.tollgate.kafka.report.Context;
+import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
 
 /**
  * The root object of the heap budget, of which each JVM has one. It creates and connects the
@@ -82,8 +84,8 @@ public final class HeapBudget implements Budget {
     }
 
     @Override
-    public BudgetMember newMember(Context context, HeapAdapter adapter, UnaryOperator<String> newIds) {
-        return new BrokerMembership(context, this, adapter, newIds);
+    public BudgetMember newMember(Context context, HeapAdapter adapter, Supplier<List<Leak>> leaks) {
+        return new BrokerMembership(context, this, adapter, leaks);
     }
 
     HeapGuard newGuard(HeapAdapter adapter, long maxThrottleMs) {

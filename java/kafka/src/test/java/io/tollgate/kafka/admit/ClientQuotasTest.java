@@ -64,7 +64,7 @@ class ClientQuotasTest extends ProduceRig {
         assertEquals(5 + 2 * BROKERS_RATE, total("Admitted"));
         assertEquals(195L, JMX.getAttribute(bean("client.id checkout-* of user alice"), "Throttled"));
         String line = lineWith("Tollgate throttled client.id checkout-* of user alice (1 request)");
-        assertTrue(line.contains("its quota of 5 ") && line.endsWith("--entity-name 'checkout-*'"), line);
+        assertTrue(line.contains("its quota of 5 ") && line.endsWith("for as long as the client leaks"), line);
     }
 
     @Test
@@ -149,6 +149,34 @@ class ClientQuotasTest extends ProduceRig {
     }
 
     @Test
+    void the_quota_of_a_named_user_always_has_room() throws Exception {
+        start("enforce");
+        liveQuotas.setOfClient(Users.EACH, "app", 2.0);
+        for (int user = 0; user < 2.5 * ClientBuckets.MAX_BUCKETS; user++) {
+            liveQuotas.setOfClient(Users.named("user-" + user), "job", 2.0);
+            assertTrue(passes("user-" + user, "app", ++lastId) && passes("user-" + user, "job", ++lastId));
+        }
+        liveQuotas.setOfClient(ALICE, "checkout", 5.0);
+        assertEquals(5, admitted("alice", "checkout"));
+        assertEquals(5 * ClientBuckets.MAX_BUCKETS + 5, total("Admitted"));
+    }
+
+    @Test
+    void no_line_offers_a_higher_quota_to_a_user_whose_client_leaks() throws Exception {
+        start("enforce");
+        for (int i = 0; i < 6; i++) {
+            admitted("alice", "checkout");
+        }
+        assertTrue(lineWith("Tollgate sees a flood").endsWith("Keep that quota until the client is fixed"));
+        int before = lines.soFar().size();
+        jvm.advance(70_000);
+        liveQuotas.set("alice", 60.0);
+        assertTrue(lines.soFar().get(before).contains("Keep this quota, because a client leaks"));
+        assertTrue(
+                lines.soFar().stream().skip(before).noneMatch(line -> line.contains("raise")), lines.soFar()::toString);
+    }
+
+    @Test
     void a_transactional_producer_still_waits_only_briefly() throws Exception {
         start("enforce");
         liveQuotas.setOfClient(ALICE, "sink", 1.0);
@@ -169,7 +197,7 @@ class ClientQuotasTest extends ProduceRig {
         for (int i = 0; i < 6; i++) {
             assertEquals(200, admitted("alice", "sink"));
         }
-        assertTrue(lineWith("Tollgate sees a flood").endsWith("reuse producers and transactional IDs"));
+        assertTrue(lineWith("Tollgate sees a flood").endsWith("transactional producers. Stop the application instead"));
     }
 
     @Test

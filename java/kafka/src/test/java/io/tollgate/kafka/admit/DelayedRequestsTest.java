@@ -9,17 +9,14 @@ import io.tollgate.Decision;
 import io.tollgate.Tollgate;
 import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.Throttle;
+import io.tollgate.kafka.clients.NewProducers;
 import io.tollgate.kafka.config.Clock;
-import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
-import io.tollgate.kafka.report.QuotaCommand;
-import io.tollgate.kafka.report.ThrottleLog;
-import io.tollgate.kafka.report.TopClients;
 import java.lang.management.ManagementFactory;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -64,13 +61,12 @@ class DelayedRequestsTest {
     private void open() throws Exception {
         Settings settings = Settings.read(properties);
         engine = settings.engine();
-        TopClients clients = new TopClients();
+        NewProducers clients = Quotas.clients();
         Context context = Context.of(settings);
         faults = context.faults();
         beans = context.beans();
         Users users = new Users(context, engine, clients);
-        ThrottleLog throttles = new ThrottleLog(context, new LiveQuotas(), clients, new QuotaCommand(Map::of));
-        quota = new ProducerIdQuota(context, engine, new LiveQuotas(), users, clients, throttles);
+        quota = Quotas.of(context, engine, users, clients);
         held = new HeldConnections(context, HeldConnectionsTest.limits(100_000, 100_000));
         delayed = new DelayedRequests(context, broker, quota, users, held, (request, throttleMs) -> {
             assertTrue(throttleMs > 0);

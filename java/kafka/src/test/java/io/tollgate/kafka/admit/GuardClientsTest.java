@@ -30,8 +30,8 @@ class GuardClientsTest extends ProduceRig {
             for (int id = 0; id < 1_100; id++) {
                 assertTrue(passes(request(batch(0, 1_000_000 + id, 0))));
             }
-            String warning = "Tollgate sees a flood of new producer IDs from user alice, who has no quota. It brought"
-                    + " 1000 new producer IDs in 1 min: 100 % from 127.0.0.1 client.id \"rdkafka\"";
+            String warning =
+                    "Tollgate sees a flood of new producer IDs from user alice, at 127.0.0.1 client.id \"rdkafka\"";
             assertTrue(lines.soFar().stream().anyMatch(line -> line.startsWith(warning)), lines.soFar()::toString);
         }
         assertTrue(total("DroppedClientCounts") > 0);

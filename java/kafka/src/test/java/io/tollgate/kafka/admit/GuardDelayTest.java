@@ -5,8 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.admit.FakePartitions.Request;
+import io.tollgate.kafka.admit.heap.Refuser;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.jvm.Jvm;
+import io.tollgate.kafka.wiring.BudgetProbe;
+import java.lang.reflect.Field;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -135,8 +138,10 @@ class GuardDelayTest extends ProduceRig {
     @Test
     void a_delayed_request_stays_delayed_if_the_charge_for_its_heap_fails() throws Exception {
         guardWithDelay(5_000, new SteppedJvm());
-        // Kafka never gives null here. The charge is the first step that reads the name.
-        broker.software = null;
+        // No input makes the charge fail, but a full heap can.
+        Field owners = Refuser.class.getDeclaredField("owners");
+        owners.setAccessible(true);
+        owners.set(new BudgetProbe(budget).refuser(), null);
         assertFalse(passes(request(batch(0, 2, 0))));
         assertEquals(1, total("DelayedNow"));
         assertEquals(1, total("Faults"));

@@ -6,13 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.Tollgate;
 import io.tollgate.kafka.broker.Client;
-import io.tollgate.kafka.config.LiveQuotas;
+import io.tollgate.kafka.clients.NewProducers;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.report.Context;
-import io.tollgate.kafka.report.QuotaCommand;
-import io.tollgate.kafka.report.ThrottleLog;
-import io.tollgate.kafka.report.TopClients;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
@@ -36,10 +33,9 @@ public final class GuardRaces {
         List<String> waited = new CopyOnWriteArrayList<>();
         FakePartitions broker = new FakePartitions();
         try (Tollgate engine = settings.engine(1)) {
-            TopClients clients = new TopClients();
+            NewProducers clients = Quotas.clients();
             Users users = new Users(context, engine, clients);
-            ThrottleLog lines = new ThrottleLog(context, new LiveQuotas(), clients, new QuotaCommand(Map::of));
-            ProducerIdQuota quota = new ProducerIdQuota(context, engine, new LiveQuotas(), users, clients, lines);
+            ProducerIdQuota quota = Quotas.of(context, engine, users, clients);
             HeldConnections held = new HeldConnections(context, HeldConnectionsTest.limits(100, 100));
             DelayedRequests delayed = new DelayedRequests(
                     context, broker, quota, users, held, (request, throttleMs) -> broker.resubmitted.add(request));

@@ -17,6 +17,7 @@ abstract class GuardRig<B extends FakeBroker> {
     final B broker;
     final LiveQuotas liveQuotas = new LiveQuotas();
     OldProducers oldProducers;
+    HeapBudget budget;
     Guard guard;
 
     GuardRig(B broker) {
@@ -38,7 +39,7 @@ abstract class GuardRig<B extends FakeBroker> {
         Settings settings = Settings.read(broker.properties);
         Parts parts = new Parts();
         oldProducers = new OldProducers(parts, jvm.heapBytes(), jvm::nowMs);
-        HeapBudget budget = new HeapBudget(jvm, parts, oldProducers, () -> true);
+        budget = new HeapBudget(jvm, parts, oldProducers, () -> true);
         guard = new Guard(broker, settings.engine(), settings, liveQuotas, oldProducers, budget, null);
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tollgate.kafka.config.Account;
 import java.lang.reflect.Field;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,15 +40,18 @@ class ProducerIdQuotaTest extends QuotaRig {
     void a_producer_id_that_passes_without_a_token_is_counted_once_for_its_client() throws Exception {
         assertTrue(quota.letPass("bob", client(1), 7, nowMs));
         assertFalse(quota.letPass("bob", client(1), 7, nowMs));
-        assertEquals("1 new producer IDs in 1 min", clients.howMany("bob", nowMs));
+        assertEquals(
+                "1 new producer IDs in 1 min",
+                clients.describe(Account.ofUser("bob"), nowMs).split(":")[0]);
     }
 
     @Test
     void the_retries_of_a_refused_producer_do_not_count_as_further_producers() throws Exception {
         assertTrue(quota.charge("alice", client(1), 7, nowMs) > 0);
-        String afterFirstTry = clients.howMany("alice", nowMs);
+        String afterFirstTry = clients.describe(Account.ofUser("alice"), nowMs).split(":")[0];
         assertTrue(quota.charge("alice", client(1), 7, nowMs) > 0);
-        assertEquals(afterFirstTry, clients.howMany("alice", nowMs));
+        assertEquals(
+                afterFirstTry, clients.describe(Account.ofUser("alice"), nowMs).split(":")[0]);
     }
 
     /**

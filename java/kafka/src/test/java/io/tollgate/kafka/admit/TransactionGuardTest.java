@@ -11,12 +11,14 @@ import io.tollgate.kafka.broker.Opening;
 import io.tollgate.kafka.broker.Throttle;
 import io.tollgate.kafka.broker.TransactionAdapter;
 import io.tollgate.kafka.log.Lines;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import javax.management.ObjectName;
 import org.junit.jupiter.api.Test;
 
 /** The decisions at a transaction coordinator, with a real engine and a fake broker. */
@@ -271,5 +273,28 @@ class TransactionGuardTest extends GuardRig<TransactionGuardTest.FakeCoordinator
         guard.close();
         assertFalse(guard.interceptAddToTransaction(3L));
         assertFalse(guard.interceptEndTransaction(3L));
+    }
+
+    /** With KIP-890, the end of a transaction is all that its coordinator sees of a producer. */
+    @Test
+    void transactional_ids_that_go_on_committing_are_no_leak() throws Exception {
+        SteppedJvm jvm = new SteppedJvm();
+        guard(1_000_000, "pack", jvm);
+        for (boolean commits : new boolean[] {true, false}) {
+            broker.clientId = commits ? "streams" : "leak";
+            long first = broker.producerIds.size();
+            for (long id = first; id < first + 1_100; id++) {
+                assertFalse(guard.interceptInit("name-" + id));
+                broker.producerIds.put("name-" + id, id);
+                guard.initHandled();
+                jvm.advance(1);
+                for (long earlier = first; commits && earlier <= id; earlier++) {
+                    assertFalse(guard.interceptEndTransaction(earlier));
+                }
+            }
+            Object advice = ManagementFactory.getPlatformMBeanServer()
+                    .getAttribute(new ObjectName(guard.jmxName()), "StopAdvice");
+            assertEquals(commits, advice.equals(""), advice::toString);
+        }
     }
 }

@@ -12,18 +12,13 @@ import io.tollgate.Tollgate;
 import io.tollgate.TollgateConfig;
 import io.tollgate.TollgateStats;
 import io.tollgate.kafka.config.Clock;
-import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.Lines;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
 import io.tollgate.kafka.report.Contexts;
-import io.tollgate.kafka.report.QuotaCommand;
-import io.tollgate.kafka.report.ThrottleLog;
-import io.tollgate.kafka.report.TopClients;
 import java.lang.management.ManagementFactory;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import javax.management.MBeanAttributeInfo;
@@ -43,14 +38,8 @@ class UsersTest {
     private final Beans beans = context.beans();
     private final Tollgate engine = Tollgate.create(
             TollgateConfig.builder().windowMs(WINDOW_MS).maxPrincipals(MOST).build());
-    private final Users users = new Users(context, engine, new TopClients());
-    private final ProducerIdQuota quota = new ProducerIdQuota(
-            context,
-            engine,
-            new LiveQuotas(),
-            users,
-            new TopClients(),
-            new ThrottleLog(context, new LiveQuotas(), new TopClients(), new QuotaCommand(Map::of)));
+    private final Users users = new Users(context, engine, Quotas.clients());
+    private final ProducerIdQuota quota = Quotas.of(context, engine, users, Quotas.clients());
 
     @AfterEach
     void close() {

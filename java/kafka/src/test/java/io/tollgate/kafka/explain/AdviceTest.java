@@ -123,7 +123,7 @@ class AdviceTest extends Simulation {
         setMode("enforce");
         leak(Stage.REFUSES, WINDOW);
         Advice advice = broker.status();
-        assertEquals("refuses new producers", advice.now());
+        assertEquals("has a leaking client; refuses new producers", advice.now());
         assertTrue(advice.next().contains(SET_PACK) && advice.next().contains("heap can then fill"), advice.next());
     }
 
@@ -133,7 +133,7 @@ class AdviceTest extends Simulation {
         leak(Stage.MOVES, WINDOW);
         idle(2 * HOUR);
         Advice advice = broker.status();
-        assertEquals("", probe.diagnostics().topClient());
+        assertEquals("", broker.text("HeapTopClient"));
         assertEquals(1, advice.exitStatus());
         assertTrue(advice.next().contains("for 'WARN Tollgate'"), advice.next());
         assertTrue(lines("Tollgate packs").get(0).contains("user leak"), lines("")::toString);

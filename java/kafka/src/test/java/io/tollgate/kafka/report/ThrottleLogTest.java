@@ -5,12 +5,15 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tollgate.kafka.broker.Client;
+import io.tollgate.kafka.clients.ClientsRig;
+import io.tollgate.kafka.clients.NewProducers;
 import io.tollgate.kafka.config.Account;
 import io.tollgate.kafka.config.LiveQuotas;
 import io.tollgate.kafka.config.Mode;
 import io.tollgate.kafka.config.Setting;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.log.Lines;
+import io.tollgate.kafka.sim.FakeMachine;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +35,7 @@ class ThrottleLogTest {
     private final LiveQuotas quotas = new LiveQuotas();
     private final Context context = Contexts.with(Setting.MODE, "enforce");
     private final Faults faults = context.faults();
-    private final TopClients clients = new TopClients();
+    private final NewProducers clients = new NewProducers(new FakeMachine(), quotas);
     private final ThrottleLog log = log(true);
 
     private ThrottleLog log(boolean enforce) {
@@ -52,9 +55,8 @@ class ThrottleLogTest {
     }
 
     private static String over(String quota, String command) {
-        return ". It exceeded its quota of " + quota + ". Let the client reuse producers and transactional IDs,"
-                + " or raise the quota,"
-                + " with the agent in KAFKA_OPTS: " + QuotaCommand.ENVIRONMENT
+        return ". It exceeded its quota of " + quota + ". Let the client reuse producers and transactional IDs."
+                + " Only if it does so already, raise the quota. Run: " + QuotaCommand.ENVIRONMENT
                 + "kafka-configs.sh --bootstrap-server kafka1:9092 --alter --add-config"
                 + " producer_ids_rate="
                 + command;
@@ -265,6 +267,10 @@ class ThrottleLogTest {
         assertEquals((long) threads * each, told);
     }
 
+    private void count(String user, long producerId, Client client, long nowMs) {
+        clients.add(Account.ofUser(user), user, client, producerId, false, nowMs);
+    }
+
     private static Client client(String id) {
         return new Client(InetAddress.getLoopbackAddress(), "CLIENT", id, "unknown", "unknown");
     }
@@ -274,7 +280,7 @@ class ThrottleLogTest {
         quotas.setDefault(1.0);
         long producerId = 0;
         for (long nowMs = 0; nowMs <= 5 * MINUTE; nowMs += 100) {
-            clients.add("alice", ++producerId, client("loop-" + producerId), nowMs);
+            count("alice", ++producerId, client("loop-" + producerId), nowMs);
             log.add(Account.ofUser("alice"), client("loop-" + producerId), nowMs);
             if (nowMs % 30_000 == 100 && nowMs < 3 * MINUTE) {
                 for (String application : List.of("billing", "search", "mail")) {
@@ -286,7 +292,8 @@ class ThrottleLogTest {
         List<String> said = lines.soFar();
         for (String line : said.subList(1, 4)) {
             assertTrue(
-                    line.matches(".*100 % from 127.0.0.1 client.id \"loop-\\*\" such as \"loop-\\d+\"\\. Waiting: .*"),
+                    line.matches(".*100 % from 127.0.0.1 client.id \"loop-\\{number}\""
+                            + " such as \"loop-\\d+\"\\. Waiting: .*"),
                     line);
             assertTrue(Stream.of("billing", "search", "mail").allMatch(line::contains), line);
         }
@@ -297,56 +304,54 @@ class ThrottleLogTest {
     void a_flood_behind_thousands_of_throttled_users_is_named_with_those_who_wait() {
         quotas.setDefault(1.0);
         for (int user = 0; user < 5_000; user++) {
-            clients.add("user-" + user, user, client("billing"), 0);
+            count("user-" + user, user, client("billing"), 0);
             log.add(Account.ofUser("user-" + user), client("billing"), 0);
         }
         for (int pod = 0; pod < 10_000; pod++) {
-            Client client = FloodsTest.client(pod, "checkout-" + pod);
-            clients.add("alice", pod, client, 0);
+            Client client = ClientsRig.client(pod, "checkout-" + pod);
+            count("alice", pod, client, 0);
             log.add(Account.ofUser("alice"), client, 0);
             if (pod == 5_000) {
                 log.add(Account.ofUser("alice"), client("search"), 0);
-                log.add(Account.ofUser("alice"), FloodsTest.client(1, "mail"), 0);
-                log.add(Account.ofUser("alice"), FloodsTest.client(2, "mail"), 0);
+                log.add(Account.ofUser("alice"), ClientsRig.client(1, "mail"), 0);
+                log.add(Account.ofUser("alice"), ClientsRig.client(2, "mail"), 0);
             }
         }
         log.tick(MINUTE);
-        String pods = "about \\d{4,5} addresses \\(such as [^)]*\\) client.id \"checkout-\\*\" \\([^)]*\\)"
-                + " such as \"checkout-\\d+\"";
+        String pods = "[\\d., ]+ and others client.id \"checkout-\\{number}\" \\([^)]*\\) such as \"checkout-\\d+\"";
         String line = lines.soFar().get(ThrottleLog.LINES);
         assertTrue(
                 line.matches(
-                        "Tollgate throttled user alice .* It tried 10000 new producer IDs in 1 min: 100 % from " + pods
-                                + "\\. Waiting: " + pods
-                                + ", 2 addresses \\(10.0.0.1, 10.0.0.2\\) client.id \"mail\" \\([^)]*\\),"
-                                + " 127.0.0.1 client.id \"search\"\\. Let .*"),
+                        "Tollgate throttled user alice .* It tried 10000 new producer IDs in 1 min: about 100 % from "
+                                + pods + "\\. Waiting: " + pods
+                                + "; 127.0.0.1 client.id \"search\";"
+                                + " 10.0.0.1, 10.0.0.2 client.id \"mail\" \\([^)]*\\)\\. Let .*"),
                 line);
     }
 
     @Test
-    void a_bystander_with_the_id_of_the_flood_is_named_as_waiting_only() {
+    void a_bystander_with_the_id_of_the_flood_is_named_as_waiting() {
         quotas.setDefault(1.0);
-        for (int id = 0; id < 100; id++) {
-            clients.add("alice", id, FloodsTest.client(id == 0 ? 2 : 1, "rdkafka"), 0);
+        for (int id = 0; id < 30; id++) {
+            count("alice", id, ClientsRig.client(id == 0 ? 2 : 1, "rdkafka"), 0);
         }
-        log.add(Account.ofUser("alice"), FloodsTest.client(2, "rdkafka"), 0);
+        log.add(Account.ofUser("alice"), ClientsRig.client(2, "rdkafka"), 0);
         String line = lines.soFar().get(0);
-        assertTrue(line.contains("100 % from 2 addresses (99 % from 10.0.0.1) client.id"), line);
+        assertTrue(line.contains("100 % from 10.0.0.1, 10.0.0.2 client.id"), line);
         assertTrue(line.contains(". Waiting: 10.0.0.2 client.id"), line);
     }
 
     @Test
-    void a_flood_with_a_user_for_each_pod_gets_one_early_warning() {
-        for (int id = 0; id < 4_000; id++) {
-            clients.add("pod-" + id / 2, id, FloodsTest.client(id / 2, "checkout"), 0);
-            log.tick(0);
-        }
-        assertEquals(1, lines.soFar().size(), lines.soFar().toString());
-        String line = lines.soFar().get(0);
-        assertTrue(
-                line.matches("Tollgate sees a flood of new producer IDs from several users. Together they brought"
-                        + " 1000 new .* 100 % from about \\d{3} addresses .* client.id \"checkout\" .*"),
-                line);
+    void a_leak_that_its_quota_slows_down_is_offered_no_higher_one() {
+        quotas.setDefault(1.0);
+        count("alice", 1, client("leak"), 0);
+        count("bob", 2, client("billing"), 0);
+        clients.use(2, 2 * MINUTE);
+        log.add(Account.ofUser("alice"), 2 * MINUTE);
+        log.add(Account.ofUser("bob"), 2 * MINUTE);
+        assertEquals(
+                List.of(false, true),
+                lines.soFar().stream().map(line -> line.contains("raise")).toList());
     }
 
     @Test

@@ -214,6 +214,12 @@ public final class SimulatedBroker implements AutoCloseable {
         return leader.records;
     }
 
+    /** Returns a JMX attribute that is a text. */
+    public String text(String attribute) {
+        return (String) assertDoesNotThrow(() ->
+                ManagementFactory.getPlatformMBeanServer().getAttribute(new ObjectName(guard.jmxName()), attribute));
+    }
+
     void change(Settings next) {
         settings = next;
         guard.change(next);

@@ -205,6 +205,7 @@ public abstract class Simulation {
         return lines.soFar().stream()
                 .filter(line -> line.startsWith(beginning))
                 .filter(line -> !line.startsWith("Tollgate expects") || !beginning.isEmpty())
+                .filter(line -> !line.endsWith(" as a leak"))
                 .filter(line -> !line.startsWith("Tollgate sees a flood") && !line.startsWith("Tollgate mode changed"))
                 .toList();
     }

@@ -41,7 +41,7 @@ public final class TinyBroker {
         machine = new FakeMachine(4L * entriesInBudget * FakeLog.PACKED_BYTES, new AtomicLong()::incrementAndGet);
         budget = machine.budget();
         probe = new BudgetProbe(budget);
-        probe.join(new GuardedBroker(machine, user -> ""));
+        probe.join(new GuardedBroker(machine, List::of));
         budget.configure(SETTINGS);
         quiet = log("quiet");
         addPacked(quiet, QUIET, HOUR);

@@ -133,8 +133,11 @@ class StatusCommandTest {
         Map<String, Object> attributes = FakeBean.attributes("");
         attributes.put("StopAdvice", "It can fail.\n" + command);
         String address = serve(Map.of("", new FakeBean(attributes::get)));
-        Run.status(address).assertSays(0, "stop: It can fail. " + command);
-        Run.status("--json", address).assertSays(0, "\"stop_command\": \"" + command + "\"");
+        Run.status(address)
+                .assertSays(1, "has a leaking client", "reuse its producers", "stop: It can fail. " + command);
+        Run.status("--json", address).assertSays(1, "\"stop_command\": \"" + command + "\"");
+        attributes.put("StopAdvice", "There is no command.");
+        Run.status("--json", address).assertSays(1, "\"stop\": \"There is no command.\", \"stop_command\": null");
     }
 
     @Test

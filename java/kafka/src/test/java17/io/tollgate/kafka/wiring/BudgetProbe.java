@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.tollgate.kafka.admit.heap.HeapGuard;
 import io.tollgate.kafka.admit.heap.Ledger;
+import io.tollgate.kafka.admit.heap.Refuser;
 import io.tollgate.kafka.explain.pressure.BrokerNotes.GuardedBroker;
 import io.tollgate.kafka.explain.pressure.Forecaster;
 import io.tollgate.kafka.explain.pressure.HeapDiagnostics;
@@ -34,6 +35,10 @@ public record BudgetProbe(HeapBudget budget) {
 
     public Ledger ledger() {
         return budget.ledger;
+    }
+
+    public Refuser refuser() {
+        return budget.refuser;
     }
 
     public HeapDiagnostics diagnostics() {

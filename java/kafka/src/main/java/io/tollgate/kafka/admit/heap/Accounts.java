@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -26,6 +27,9 @@ public final class Accounts {
      * @param user the user's name, or null for all users that share the overflow account
      */
     public record UserBytes(String user, long bytes) {}
+
+    /** The bytes that were recently charged to one address, which {@code source} identifies. */
+    public record AddressBytes(long source, long bytes) {}
 
     /** The account of one user, and those of its addresses. */
     static final class User {
@@ -126,6 +130,14 @@ public final class Accounts {
                 .filter(user -> user.bytes > 0)
                 .sorted(Comparator.comparingLong(UserBytes::bytes).reversed())
                 .toList();
+    }
+
+    /** Returns the address of a user with most recent charges for one kind of state. */
+    Optional<AddressBytes> heaviestAddress(String name, Kind kind, Plan plan, long nowMs) {
+        return Stream.ofNullable(users.get(name))
+                .flatMap(user -> user.addresses.entrySet().stream())
+                .map(one -> new AddressBytes(one.getKey(), recentBytes(one.getValue(), List.of(kind), plan, nowMs)))
+                .max(Comparator.comparingLong(AddressBytes::bytes));
     }
 
     /** Returns how often a user or an address had to use an overflow account. */

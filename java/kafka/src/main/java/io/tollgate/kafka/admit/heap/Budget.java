@@ -1,10 +1,12 @@
 package io.tollgate.kafka.admit.heap;
 
 import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.clients.Leak;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.report.Context;
-import java.util.function.UnaryOperator;
+import java.util.List;
+import java.util.function.Supplier;
 
 /** The JVM's heap budget, as the guard of one broker sees it. */
 public interface Budget {
@@ -19,8 +21,7 @@ public interface Budget {
      *
      * @param adapter the access to the broker, or null if its Kafka version does not support the
      *     heap budget. All requests then pass
-     * @param newIds maps a user's name to a phrase for warnings, which says how many new producer
-     *     IDs that user has created
+     * @param leaks gives the broker's leaks for the warnings, the most urgent first
      */
-    BudgetMember newMember(Context context, HeapAdapter adapter, UnaryOperator<String> newIds);
+    BudgetMember newMember(Context context, HeapAdapter adapter, Supplier<List<Leak>> leaks);
 }

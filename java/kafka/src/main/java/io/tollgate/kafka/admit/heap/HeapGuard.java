@@ -1,6 +1,5 @@
 package io.tollgate.kafka.admit.heap;
 
-import io.tollgate.kafka.broker.Client;
 import io.tollgate.kafka.broker.HeapAdapter;
 import io.tollgate.kafka.broker.ObjectSizes;
 import io.tollgate.kafka.broker.Opening;
@@ -63,9 +62,9 @@ public final class HeapGuard {
      *
      * @param source the number that identifies the client's IP address
      */
-    public Requester requester(Object request, String user, Client client, long source, boolean isTransactional) {
+    public Requester requester(Object request, String user, long source, boolean isTransactional) {
         int sensorBytes = adapter == null ? 0 : adapter.sensors().bytesAddedBy(request);
-        return new Requester(user, client, source, isTransactional, sensorBytes);
+        return new Requester(user, source, isTransactional, sensorBytes);
     }
 
     /** Returns the entry that a new transactional producer adds, as its coordinator sees it. */

@@ -1,11 +1,13 @@
 package io.tollgate.kafka.admit.heap;
 
+import io.tollgate.kafka.admit.heap.Accounts.AddressBytes;
 import io.tollgate.kafka.admit.heap.Accounts.UserBytes;
 import io.tollgate.kafka.jvm.GuardedBy;
 import io.tollgate.kafka.keep.plan.Amounts;
 import io.tollgate.kafka.keep.plan.Kind;
 import io.tollgate.kafka.keep.plan.Plan;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Decides which clients must wait when the heap is so full that new producer state is limited.
@@ -171,6 +173,11 @@ public final class Ledger {
     /** Returns the recent charges of each user for one kind of state, the largest first. */
     public synchronized List<UserBytes> bytesByUser(Kind kind, Plan plan, long nowMs) {
         return accounts.bytesByUser(kind, plan, nowMs);
+    }
+
+    /** Returns the address of a user with most recent charges for one kind of state. */
+    public synchronized Optional<AddressBytes> heaviestAddress(String user, Kind kind, Plan plan, long nowMs) {
+        return accounts.heaviestAddress(user, kind, plan, nowMs);
     }
 
     /** Returns how often a user or an address had to use an overflow account. */

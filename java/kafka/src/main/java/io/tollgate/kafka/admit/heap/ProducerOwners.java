@@ -1,7 +1,6 @@
 package io.tollgate.kafka.admit.heap;
 
 import io.tollgate.kafka.jvm.GuardedBy;
-import io.tollgate.kafka.report.RecentClients.Handle;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 
 /**
@@ -18,7 +17,6 @@ final class ProducerOwners {
     static final class Owner {
         private final long producerId;
         final Requester requester;
-        final Handle client;
         /**
          * The number of entries that were charged at the admission, and that Kafka has not added
          * yet.
@@ -26,10 +24,9 @@ final class ProducerOwners {
         @GuardedBy("this")
         private int prepaidEntries;
 
-        Owner(long producerId, Requester requester, Handle client, int prepaidEntries) {
+        Owner(long producerId, Requester requester, int prepaidEntries) {
             this.producerId = producerId;
-            this.requester = requester.withoutClient();
-            this.client = client;
+            this.requester = requester;
             this.prepaidEntries = prepaidEntries;
         }
 

@@ -13,8 +13,6 @@ import io.tollgate.kafka.keep.state.HeapState;
 import io.tollgate.kafka.keep.state.Planner;
 import io.tollgate.kafka.keep.state.TrackedLog;
 import io.tollgate.kafka.keep.state.Usage;
-import io.tollgate.kafka.report.Member;
-import io.tollgate.kafka.report.RecentClients;
 import java.util.List;
 import java.util.Set;
 
@@ -34,7 +32,6 @@ public final class Refuser {
     private final Ledger ledger;
     private final AdmissionListener listener;
     private final ProducerOwners owners = new ProducerOwners();
-    private final RecentClients clients = new RecentClients();
     private final ChargedPartitions charged;
 
     public Refuser(HeapState heap, Ledger ledger, AdmissionListener listener) {
@@ -73,9 +70,8 @@ public final class Refuser {
      * charge comes at once, because Kafka may add those entries much later.
      */
     public void admit(Requester requester, long producerId, NewEntries entries, long nowMs) {
-        Member client = Member.of(requester.client());
-        chargeEntries(requester, client, entries, requester.sensorBytes(), nowMs);
-        owners.put(new Owner(producerId, requester, clients.handleOf(client), entries.count()));
+        chargeEntries(requester, entries, requester.sensorBytes(), nowMs);
+        owners.put(new Owner(producerId, requester, entries.count()));
     }
 
     /**
@@ -94,7 +90,7 @@ public final class Refuser {
 
     public void admitTransactionalId(Requester requester, long idBytes, long nowMs) {
         Amounts ofId = Amounts.NONE.plus(Kind.TRANSACTIONAL_IDS, idBytes);
-        charge(requester, Member.of(requester.client()), ofId.plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
+        charge(requester, ofId.plus(Kind.SENSORS, requester.sensorBytes()), nowMs);
     }
 
     /**
@@ -131,7 +127,7 @@ public final class Refuser {
         Amounts amounts = Amounts.NONE.plus(Kind.TRANSACTIONS, bytes);
         long waitMs = waitMs(requester, amounts, planner.current(), nowMs);
         if (waitMs == 0 && !uncharged.isEmpty()) {
-            charge(requester, Member.of(requester.client()), amounts, nowMs);
+            charge(requester, amounts, nowMs);
             uncharged.forEach(one -> charged.add(one, planner.policy().limits(), nowMs));
         }
         return waitMs;
@@ -145,7 +141,7 @@ public final class Refuser {
         Owner owner = log.isLoading() || !planner.policy().isOn() ? null : owners.get(producerId);
         if (owner != null && brokers.replicasIfLeader(log.state()) > 0 && !owner.takePrepaid()) {
             int blocked = blockedDirectories().contains(log.state().disk()) ? 1 : 0;
-            chargeEntries(owner.requester, clients.use(owner.client), new NewEntries(1, blocked), 0, jvm.nowMs());
+            chargeEntries(owner.requester, new NewEntries(1, blocked), 0, jvm.nowMs());
         }
     }
 
@@ -158,7 +154,7 @@ public final class Refuser {
         Owner owner = owners.get(producerId);
         if (owner != null && !limitsOpenings() && !log.state().producers().containsKey(producerId)) {
             Amounts amounts = Amounts.NONE.plus(Kind.TRANSACTIONS, Limits.VERIFICATION_BYTES);
-            charge(owner.requester, clients.use(owner.client), amounts, jvm.nowMs());
+            charge(owner.requester, amounts, jvm.nowMs());
         }
     }
 
@@ -185,22 +181,20 @@ public final class Refuser {
      * Charges new entries. Those for a healthy disk still count for their client, so that the log
      * can name it. But they leave the pools to the clients of a blocked disk.
      */
-    private void chargeEntries(Requester requester, Member client, NewEntries entries, int sensorBytes, long nowMs) {
+    private void chargeEntries(Requester requester, NewEntries entries, int sensorBytes, long nowMs) {
         Plan plan = planner.latest();
-        charge(requester, client, ofEntries(requester, entries, plan).plus(Kind.SENSORS, sensorBytes), nowMs);
+        charge(requester, ofEntries(requester, entries, plan).plus(Kind.SENSORS, sensorBytes), nowMs);
         long unlimitedBytes = (entries.count() - entries.limitedBy(plan)) * usage.bytesPerEntry();
         if (unlimitedBytes > 0) {
             Amounts unlimited = Amounts.NONE.plus(Kind.PACKED, unlimitedBytes);
             ledger.chargeAccounts(requester, unlimited, plan, nowMs);
-            listener.charged(requester.user(), client, unlimited, plan, nowMs);
         }
     }
 
-    private void charge(Requester requester, Member client, Amounts amounts, long nowMs) {
+    private void charge(Requester requester, Amounts amounts, long nowMs) {
         Plan plan = planner.latest();
         if (plan.policy().isOn() && amounts.of(Kind.ALL) > 0) {
             ledger.charge(requester, amounts, plan, nowMs);
-            listener.charged(requester.user(), client, amounts, plan, nowMs);
         }
     }
 

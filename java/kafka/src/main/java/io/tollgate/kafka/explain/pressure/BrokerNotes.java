@@ -1,19 +1,20 @@
 package io.tollgate.kafka.explain.pressure;
 
 import io.tollgate.kafka.broker.HeapAdapter;
+import io.tollgate.kafka.clients.Leak;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
 
 /** The phrases for log messages that only a broker's own parts can give. Thread-safe. */
 public final class BrokerNotes {
     /**
      * One broker that uses the heap budget.
      *
-     * @param newIds maps a user's name to a phrase for warnings, which says how many new producer
-     *     IDs that user has created
+     * @param leaks gives its leaks, the most urgent first
      */
-    public record GuardedBroker(HeapAdapter adapter, UnaryOperator<String> newIds) {}
+    public record GuardedBroker(HeapAdapter adapter, Supplier<List<Leak>> leaks) {}
 
     private final List<GuardedBroker> all = new CopyOnWriteArrayList<>();
 
@@ -33,14 +34,8 @@ public final class BrokerNotes {
                 .orElse("nothing yet");
     }
 
-    /**
-     * Returns how many new producer IDs a user has created, or an empty string if that is unknown.
-     */
-    String newIds(String user) {
-        return all.stream()
-                .map(broker -> broker.newIds.apply(user))
-                .filter(newIds -> !newIds.isEmpty())
-                .findFirst()
-                .orElse("");
+    /** Returns the most urgent leak of the first broker that has one. */
+    Optional<Leak> leak() {
+        return all.stream().flatMap(broker -> broker.leaks.get().stream()).findFirst();
     }
 }

@@ -3,6 +3,7 @@ package io.tollgate.kafka.explain.pressure;
 import io.tollgate.kafka.admit.heap.Accounts.UserBytes;
 import io.tollgate.kafka.admit.heap.Ledger;
 import io.tollgate.kafka.broker.Coordinator;
+import io.tollgate.kafka.clients.Leak;
 import io.tollgate.kafka.config.Part;
 import io.tollgate.kafka.config.Parts;
 import io.tollgate.kafka.explain.pressure.Projection.Forecast;
@@ -20,8 +21,6 @@ import io.tollgate.kafka.keep.state.TrackedLog;
 import io.tollgate.kafka.keep.state.TrackedLogs;
 import io.tollgate.kafka.keep.state.Usage;
 import io.tollgate.kafka.log.AgentLog;
-import io.tollgate.kafka.report.Suspect;
-import io.tollgate.kafka.report.TopClients;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -33,7 +32,8 @@ import java.util.Optional;
  * the fix is. This class takes no log's lock.
  *
  * <p>It <i>blames</i> (names) a user only if this broker's own clients have recently added enough
- * state. Otherwise the cause lies with other leaders, or in the past.
+ * state. Otherwise the cause lies with other leaders, or in the past. A client ID appears only in
+ * the verdict on a {@link Leak}, because a healthy client can add most bytes, too.
  *
  * <p>The <i>gauge</i> ({@link Gauge}) says how close the broker is to refusing, in per
  * cent, and which kind of state is the main cause.
@@ -69,8 +69,8 @@ public final class HeapDiagnostics {
      */
     private static final int SIGNIFICANT_PERCENT = 25;
 
-    /** The user who has added most of a kind of state, or {@link TopClients#ALL_USERS}. */
-    private record Blamed(Kind kind, String user) {}
+    /** The gauge's percentage from which the broker is near its limit, as in the alerts. */
+    private static final int NEAR_LIMIT_PERCENT = 70;
 
     private final Jvm jvm;
     private final Planner planner;
@@ -78,7 +78,6 @@ public final class HeapDiagnostics {
     private final TrackedLogs logs;
     private final Usage usage;
     private final Ledger ledger;
-    private final ClientCharges clientCharges;
     private final BrokerNotes notes;
     private final Parts parts;
 
@@ -89,14 +88,13 @@ public final class HeapDiagnostics {
      */
     private volatile long recentEntries;
 
-    public HeapDiagnostics(HeapState heap, Ledger ledger, ClientCharges clientCharges, BrokerNotes notes) {
+    public HeapDiagnostics(HeapState heap, Ledger ledger, BrokerNotes notes) {
         this.jvm = heap.jvm();
         this.planner = heap.planner();
         this.brokers = heap.brokers();
         this.logs = heap.logs();
         this.usage = heap.usage();
         this.ledger = ledger;
-        this.clientCharges = clientCharges;
         this.notes = notes;
         this.parts = heap.parts();
     }
@@ -115,7 +113,7 @@ public final class HeapDiagnostics {
         return Gauge.ofFullestDisk(planner.outlook()).map(Gauge::percent).orElse(0L);
     }
 
-    // The next four methods are JMX attributes. Each returns an empty string if there is nothing to
+    // The next five methods are JMX attributes. Each returns an empty string if there is nothing to
     // name.
 
     public String topKind() {
@@ -126,29 +124,38 @@ public final class HeapDiagnostics {
         return top().map(this::fix).orElse("");
     }
 
-    public String topTopic() {
-        return top().flatMap(kind -> StepMessages.heaviest(amountByTopic(kind))).orElse("");
+    public String topTopic(Optional<Leak> leak) {
+        return leak.map(Leak::topic)
+                .or(() -> top().flatMap(kind -> StepMessages.heaviest(amountByTopic(kind))))
+                .orElse("");
     }
 
-    public String topClient() {
-        return top().flatMap(this::blamed).map(this::describe).orElse("");
+    /** Returns the leak, and who has added most state unless that leak explains it. */
+    public String topClient(Optional<Leak> leak) {
+        Optional<String> source = top().filter(kind -> leak.isEmpty() || kind == Kind.TRANSACTIONS)
+                .flatMap(kind -> topSource(kind, recentBytes())
+                        .map(who -> "most " + StepMessages.nameOf(kind) + " come from " + who));
+        if (leak.isEmpty()) {
+            return AgentLog.oneLine(source.map(text -> "no known leak; " + text).orElse(""));
+        }
+        return AgentLog.oneLine(
+                leak.get().describe() + source.map(text -> "; " + text).orElse(""));
     }
 
     /**
-     * Returns the top user, client ID and topic for a metric, with tabs between them. Each is empty
-     * if none stands out.
+     * Returns the user, client ID and topic for a metric, with tabs between them. Each is empty if
+     * none stands out. Only a leak has a client ID.
      */
-    public String topSource() {
-        Optional<Kind> kind = top();
-        Optional<Blamed> blamed = kind.flatMap(this::blamed);
-        String user = blamed.map(Blamed::user).orElse("");
-        String clientId = blamed.flatMap(this::suspect).map(Suspect::clientId).orElse("");
-        return AgentLog.oneLine(user) + "\t" + AgentLog.oneLine(clientId) + "\t" + topTopic();
+    public String topSource(Optional<Leak> leak) {
+        Optional<String> user = leak.isPresent() ? leak.map(Leak::user) : top().flatMap(this::topUser);
+        return AgentLog.oneLine(user.orElse("")) + "\t"
+                + AgentLog.oneLine(leak.map(Leak::label).orElse("")) + "\t" + topTopic(leak);
     }
 
-    /** Returns the application that {@link #topClient()} names, if entries matter most. */
-    public Optional<Suspect> topClientOfEntries() {
-        return top().filter(Kind.PACKED::equals).flatMap(this::blamed).flatMap(this::suspect);
+    /** Whether the broker packs producer state, or is near its limit. */
+    public boolean isShortOfHeap() {
+        return planner.policy().isOn()
+                && (usage.packedEntries() + usage.ids().packed() > 0 || gauge().percent() >= NEAR_LIMIT_PERCENT);
     }
 
     private Optional<Kind> top() {
@@ -180,40 +187,51 @@ public final class HeapDiagnostics {
         return amounts;
     }
 
-    /** Returns whose clients have added most of this kind lately, if this broker's added enough. */
-    private Optional<Blamed> blamed(Kind kind) {
+    private long recentBytes() {
+        return recentEntries * usage.bytesPerEntry();
+    }
+
+    /**
+     * Returns what each user has added of this kind lately, the largest first. The list is empty if
+     * this broker's clients have added too little to be the cause.
+     *
+     * @param grownBytes the broker's recent growth in this kind, including replicated state
+     */
+    private List<UserBytes> blamed(Kind kind, long grownBytes) {
         List<UserBytes> users = ledger.bytesByUser(kind, planner.latest(), jvm.nowMs());
         long all = users.stream().mapToLong(UserBytes::bytes).sum();
-        if (all == 0 || all < minBytesToBlame(kind, recentEntries * usage.bytesPerEntry())) {
-            return Optional.empty();
-        }
-        boolean standsOut = StepMessages.standsOut(users.get(0), all);
-        return Optional.of(new Blamed(kind, standsOut ? users.get(0).user() : TopClients.ALL_USERS));
+        return all < minBytesToBlame(kind, grownBytes) ? List.of() : users;
     }
 
-    private Optional<Suspect> suspect(Blamed blamed) {
-        return clientCharges.suspect(blamed.kind, blamed.user, jvm.nowMs());
+    private Optional<String> topUser(Kind kind) {
+        List<UserBytes> users = blamed(kind, recentBytes());
+        long all = users.stream().mapToLong(UserBytes::bytes).sum();
+        return users.stream()
+                .findFirst()
+                .filter(top -> StepMessages.standsOut(top, all))
+                .map(UserBytes::user);
     }
 
-    private String describe(Blamed blamed) {
-        String whose = blamed.user == TopClients.ALL_USERS ? "several users" : "user " + blamed.user;
-        String clients = clientCharges.describe(blamed.kind, blamed.user, jvm.nowMs());
-        return AgentLog.oneLine(clients.isEmpty() ? whose : whose + ", " + clients);
+    private Optional<String> topSource(Kind kind, long grownBytes) {
+        return Optional.of(blamed(kind, grownBytes))
+                .filter(users -> !users.isEmpty())
+                .map(users -> StepMessages.topSource(
+                        users, user -> ledger.heaviestAddress(user, kind, planner.latest(), jvm.nowMs())));
     }
 
     /**
      * Returns the advice for an operator whose heap fills with this kind of state.
      *
      * <p>When packing begins, the agent cannot yet tell a leak of entries from many healthy
-     * producers. So for entries, the advice assumes a leak only if some are on disk, or the gauge
-     * is high.
+     * producers. So for entries, the advice assumes a leak only if one is known, some entries are
+     * on disk, or the gauge is high.
      */
     String fix(Kind kind) {
         Optional<String> directory = kind == Kind.PACKED ? directoryInNeed() : Optional.empty();
         if (directory.isPresent()) {
             return StepMessages.fixForDisk(directory.get());
         }
-        if (kind == Kind.PACKED && usage.storedEntries() > 0) {
+        if (kind == Kind.PACKED && (usage.storedEntries() > 0 || notes.leak().isPresent())) {
             return StepMessages.fixFor(kind);
         }
         if (kind != Kind.PACKED || gauge().percent() >= SIGNIFICANT_PERCENT) {
@@ -223,7 +241,7 @@ public final class HeapDiagnostics {
         if (packed > 0 && usage.snapshot().recentUnpacks() >= packed) {
             return "The packed producers keep writing, so add heap. Look for a leak only if ProducerIdCount grows";
         }
-        return "Let clients reuse one producer. Add heap if no client leaks";
+        return "Let clients reuse one producer. If no broker names a leak within 15 minutes, add heap";
     }
 
     /** Returns the advice for an operator whose heap or disk is expected to fill up. */
@@ -264,7 +282,7 @@ public final class HeapDiagnostics {
 
     /** Returns sentences that say where this kind of state is, and which user adds it. */
     String origin(Kind kind) {
-        return where(kind) + " " + culprits(kind, recentEntries * usage.bytesPerEntry());
+        return where(kind) + " " + culprits(kind, recentBytes());
     }
 
     /**
@@ -274,7 +292,7 @@ public final class HeapDiagnostics {
     String origin(Forecast forecast) {
         if (forecast.gauge().isOfDisk()) {
             // A disk's growth includes copies and a reserve, for which no client is charged.
-            return culprits(Kind.PACKED, recentEntries * usage.bytesPerEntry());
+            return culprits(Kind.PACKED, recentBytes());
         }
         return culprits(forecast.kind(), (long) (forecast.bytesPerMs() * GROWTH_MS));
     }
@@ -297,8 +315,8 @@ public final class HeapDiagnostics {
     }
 
     /**
-     * Returns a sentence that names the user who has recently added most of this kind of state, or
-     * says why none is named.
+     * Returns sentences that name the user who has recently added most of this kind of state, or
+     * say why none is named, and any leak.
      *
      * @param grownBytes the broker's recent growth in this kind, including replicated state
      */
@@ -306,8 +324,12 @@ public final class HeapDiagnostics {
         if (parts.isOff(Part.ENGINE)) {
             return "Without its native library, Tollgate cannot tell which clients added it.";
         }
-        List<UserBytes> users = ledger.bytesByUser(kind, planner.latest(), jvm.nowMs());
-        return StepMessages.culprits(users, minBytesToBlame(kind, grownBytes), user -> clients(kind, user));
+        String source = topSource(kind, grownBytes)
+                .map(who -> "Top source by bytes: " + who + ".")
+                .orElse("This broker's clients added little lately: earlier warnings, or the logs of other leaders,"
+                        + " name the client.");
+        return source
+                + notes.leak().map(leak -> " The leak is " + leak.title() + ".").orElse("");
     }
 
     private long minBytesToBlame(Kind kind, long grownBytes) {
@@ -316,15 +338,6 @@ public final class HeapDiagnostics {
         long ofState =
                 Math.max(planner.policy().limits().budget() / BLAME_BUDGET_DIVISOR, stateBytes / BLAME_STATE_DIVISOR);
         return Math.max(ofState, grownBytes / BLAME_GROWTH_DIVISOR);
-    }
-
-    /**
-     * Returns a description of the user's client applications. That is known only for a
-     * limited number of users, so the fallback is the user's count of new producer IDs.
-     */
-    private String clients(Kind kind, String user) {
-        String clients = clientCharges.describe(kind, user, jvm.nowMs());
-        return clients.isEmpty() ? notes.newIds(user) : clients;
     }
 
     public String ofFullHeap(Policy policy, Jvm.Reading reading) {

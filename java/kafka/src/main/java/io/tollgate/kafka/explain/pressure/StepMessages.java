@@ -1,16 +1,16 @@
 package io.tollgate.kafka.explain.pressure;
 
+import io.tollgate.kafka.admit.heap.Accounts.AddressBytes;
 import io.tollgate.kafka.admit.heap.Accounts.UserBytes;
 import io.tollgate.kafka.config.Capability;
+import io.tollgate.kafka.config.Source;
 import io.tollgate.kafka.keep.plan.Kind;
-import io.tollgate.kafka.report.Portion;
-import io.tollgate.kafka.report.TopClients;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 
 /** Formats the parts of the log messages about the heap. */
 public final class StepMessages {
@@ -66,7 +66,7 @@ public final class StepMessages {
         long all = sum(amountByTopic);
         return amountByTopic.entrySet().stream()
                 .max(Map.Entry.comparingByValue())
-                .filter(topic -> all > 0 && Portion.exact(topic.getValue(), all).explainsEnough())
+                .filter(topic -> all > 0 && isLarge(topic.getValue(), all))
                 .map(Map.Entry::getKey);
     }
 
@@ -75,7 +75,12 @@ public final class StepMessages {
     }
 
     static boolean standsOut(UserBytes user, long all) {
-        return user.user() != null && Portion.exact(user.bytes(), all).explainsEnough();
+        return user.user() != null && isLarge(user.bytes(), all);
+    }
+
+    /** Whether a part is at least a quarter. With less, the main cause lies elsewhere. */
+    private static boolean isLarge(long part, long all) {
+        return 4 * part >= all;
     }
 
     /**
@@ -109,34 +114,26 @@ public final class StepMessages {
     }
 
     /**
-     * Returns a sentence that names the user who has recently added the most state.
+     * Returns a phrase that names the user who has recently added the most state, and that user's
+     * heaviest address if it stands out, too.
      *
-     * <p>It names nobody if this broker's own clients have added little, because the state then
-     * comes from other leaders. If no user stands out, the sentence names the top client
-     * application instead. One leaking application may run under many users, such as one for each
-     * pod.
-     *
-     * @param users the bytes that each user has added, the largest first
-     * @param minBytes the bytes that all users together must have added before one is named
-     * @param clients describes the clients of a user, or of {@link TopClients#ALL_USERS}
+     * @param users the bytes that each user has added, the largest first; at least one
+     * @param heaviestAddress finds that address of a user
      */
-    public static String culprits(List<UserBytes> users, long minBytes, UnaryOperator<String> clients) {
+    static String topSource(List<UserBytes> users, Function<String, Optional<AddressBytes>> heaviestAddress) {
         long all = users.stream().mapToLong(UserBytes::bytes).sum();
-        if (all == 0 || all < minBytes) {
-            return "This broker's clients added little lately: earlier warnings, or the logs of other leaders, name"
-                    + " the client.";
-        }
         UserBytes top = users.get(0);
-        if (standsOut(top, all)) {
-            String its = clients.apply(top.user());
-            return "Top source by bytes: user " + top.user() + " (" + percent(top.bytes(), all)
-                    + (its.isEmpty() ? "" : "; " + its) + ").";
+        if (!standsOut(top, all)) {
+            boolean hasFurtherUsers = users.stream().anyMatch(user -> user.user() == null);
+            return (hasFurtherUsers ? "at least " : "") + users.size() + " users, of whom none stands out";
         }
-        boolean hasFurtherUsers = users.stream().anyMatch(user -> user.user() == null);
-        String together = clients.apply(TopClients.ALL_USERS);
-        return (hasFurtherUsers
-                        ? "Of at least " + users.size() + " users, none is known to stand out."
-                        : "Of " + users.size() + " users, none stands out.")
-                + (together.isEmpty() ? "" : " By bytes: " + together + ".");
+        // The source is 0 if the settings tell no addresses apart.
+        return "user " + top.user() + " (" + percent(top.bytes(), all) + ")"
+                + heaviestAddress
+                        .apply(top.user())
+                        .filter(address -> address.source() != 0 && isLarge(address.bytes(), all))
+                        .map(address -> ", at " + Source.describe(address.source()) + " ("
+                                + percent(address.bytes(), all) + ")")
+                        .orElse("");
     }
 }

@@ -40,6 +40,8 @@ public final class RemovalCheck {
     public static final String CANNOT_TELL =
             "Unknown: the agent does not count producer state here. Ask tollgate advise.";
 
+    public static final String LEAKS = "No. A client leaks producers. Fix that client first.";
+
     private static final String YES = "Yes, also if the broker then crashes, or a stock broker copies its logs.";
     /** For how long a caller waits for the logs to be read: well below the timeout of status. */
     private static final long PATIENCE_MS = 3_000;

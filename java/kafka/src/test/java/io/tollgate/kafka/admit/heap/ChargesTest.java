@@ -98,11 +98,7 @@ class ChargesTest extends Simulation {
     void users_that_have_left_do_not_make_a_new_one_share_the_account_of_a_flood() {
         HeapGuard guard = probe.guardWithoutAdapter();
         for (int user = 0; user < Accounts.MAX; user++) {
-            guard.admit(
-                    new Requester("gone-" + user, JOB.client(), 1, false),
-                    newProducerId(),
-                    new NewEntries(1, 0),
-                    machine.nowMs);
+            guard.admit(new Requester("gone-" + user, 1, false), newProducerId(), new NewEntries(1, 0), machine.nowMs);
         }
         assertTrue(probe.ledger().sharedAccountUses() > 0, "the ledger is not full");
         run(2 * WINDOW, MINUTE, minute -> {});

@@ -26,7 +26,7 @@ class LedgerTest {
     private static final Policy POLICY = Simulation.policy(Simulation.settings(Map.of()), 4 * BUDGET_BYTES, 0);
     private static final Plan UNLIMITED = planFor(Amounts.NONE);
     private static final Plan BLOCKED = planFor(Amounts.NONE.plus(Kind.PACKED, BUDGET_BYTES));
-    private static final Requester LEAK = new Requester("leak", null, 1, false);
+    private static final Requester LEAK = new Requester("leak", 1, false);
     private static final Amounts ENTRY = Amounts.NONE.plus(Kind.PACKED, 16);
 
     private final Ledger ledger = new Ledger();
@@ -106,8 +106,8 @@ class LedgerTest {
         ledger.charge(LEAK, Amounts.NONE.plus(Kind.PACKED, poolBytes), BLOCKED, DAY);
         Amounts tenth = Amounts.NONE.plus(Kind.PACKED, poolBytes / 10);
         assertTrue(ledger.waitMs(LEAK, tenth, BLOCKED, DAY) > 0);
-        assertEquals(0, ledger.waitMs(new Requester("billing", null, 1, false), tenth, BLOCKED, DAY));
-        assertEquals(0, ledger.waitMs(new Requester("leak", null, 2, false), tenth, BLOCKED, DAY));
+        assertEquals(0, ledger.waitMs(new Requester("billing", 1, false), tenth, BLOCKED, DAY));
+        assertEquals(0, ledger.waitMs(new Requester("leak", 2, false), tenth, BLOCKED, DAY));
     }
 
     /** Each user takes two accounts: its own, and that of its address. */
@@ -127,7 +127,7 @@ class LedgerTest {
 
     private void chargeUsers(String prefix, int count, long nowMs) {
         for (int user = 0; user < count; user++) {
-            ledger.charge(new Requester(prefix + "-" + user, null, 1, false), ENTRY, UNLIMITED, nowMs);
+            ledger.charge(new Requester(prefix + "-" + user, 1, false), ENTRY, UNLIMITED, nowMs);
         }
     }
 }

@@ -247,12 +247,12 @@ class RefusingTest extends Simulation {
             Amounts state = kind == Kind.PACKED ? entries : both;
             Plan plan = Plan.of(policy, new UsageSnapshot(state, state, 0, Stores.BLOCKED, 0, 1, false));
             for (int user = 0; user < 1_000; user++) {
-                Requester who = new Requester(kind + "-" + user, null, 1, false);
+                Requester who = new Requester(kind + "-" + user, 1, false);
                 ledger.charge(who, Amounts.NONE.plus(kind, 400), plan, 0);
             }
         }
         Plan plan = Plan.of(policy, new UsageSnapshot(both, both, 0, Stores.BLOCKED, 0, 1, false));
-        Requester neighbour = new Requester("neighbour", null, 1, false);
+        Requester neighbour = new Requester("neighbour", 1, false);
         assertEquals(0, ledger.waitMs(neighbour, Amounts.NONE.plus(Kind.PACKED, 39), plan, 0));
     }
 
@@ -264,19 +264,16 @@ class RefusingTest extends Simulation {
         Plan oneReplica = Plan.of(policy, new UsageSnapshot(state, state, 0, Stores.BLOCKED, 0, 1, false));
         Ledger ledger = new Ledger();
         for (int n = 0; n < 10_000; n++) {
-            ledger.charge(new Requester("user-" + n / 1_000, null, 1, false), entry, oneReplica, 0);
+            ledger.charge(new Requester("user-" + n / 1_000, 1, false), entry, oneReplica, 0);
         }
         Plan threeReplicas = Plan.of(policy, new UsageSnapshot(state, state, 0, Stores.BLOCKED, 0, 3, false));
-        assertEquals(0, ledger.waitMs(new Requester("neighbour", null, 1, false), entry, threeReplicas, 0));
+        assertEquals(0, ledger.waitMs(new Requester("neighbour", 1, false), entry, threeReplicas, 0));
     }
 
     @Test
     void a_name_counts_with_the_bytes_that_java_takes_for_it() {
         HeapGuard guard = probe.guardWithoutAdapter();
-        guard.admitTransactionalId(
-                new Requester("leak", Sender.of("leak", 1).client(), 1, true),
-                "n".repeat(9_999) + "\u20ac",
-                machine.nowMs);
+        guard.admitTransactionalId(new Requester("leak", 1, true), "n".repeat(9_999) + "\u20ac", machine.nowMs);
         assertTrue(probe.usage().all() > 20_000);
     }
 

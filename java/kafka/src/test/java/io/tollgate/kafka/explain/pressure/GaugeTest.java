@@ -53,10 +53,9 @@ class GaugeTest extends Simulation {
 
     private void assertNames(String kind, String topic) {
         assertEquals(kind, probe.diagnostics().topKind());
-        assertEquals(topic, probe.diagnostics().topTopic());
-        assertEquals(
-                "user leak, 100 % from 0.0.0.1 client.id \"export\"",
-                probe.diagnostics().topClient());
+        assertEquals(topic, broker.text("HeapTopTopic"));
+        String client = broker.text("HeapTopClient");
+        assertTrue(client.matches(".*user leak( \\(100 %\\))?, at 0.0.0.1 .*"), client);
     }
 
     @Test
@@ -155,8 +154,8 @@ class GaugeTest extends Simulation {
         fill(events.get(0), 0, UNPACKED + 100);
         idle(MINUTE);
         assertTrue(broker.jmx("PackedEntries") > 0 && gauge() <= 100 * stateInEntries() / BUDGET, "gauge " + gauge());
-        assertEquals("events", probe.diagnostics().topTopic());
-        assertEquals("", probe.diagnostics().topClient());
+        assertEquals("events", broker.text("HeapTopTopic"));
+        assertEquals("", broker.text("HeapTopClient"));
     }
 
     @Test

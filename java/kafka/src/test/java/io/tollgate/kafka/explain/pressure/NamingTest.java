@@ -49,8 +49,8 @@ class NamingTest extends Simulation {
     }
 
     private static void assertNamesOnlyExport(String line) {
-        assertHas("bytes: (user shared \\(\\d+ %; )?(9\\d|100) % from 0.0.0.1 client.id \"export", line);
-        assertFalse(line.contains("billing"), line);
+        assertHas("bytes: user shared \\(100 %\\), at 0.0.0.1 \\((9\\d|100) %\\)", line);
+        assertFalse(line.contains("0.0.0.2"), line);
     }
 
     @Test
@@ -67,7 +67,7 @@ class NamingTest extends Simulation {
         machine.isStarting = false;
         idle(MINUTE);
         assertHas("8\\d % of the entries are in topic wide", lines(PACKS).get(0));
-        assertEquals("wide", broker.probe().diagnostics().topTopic());
+        assertEquals("wide", broker.text("HeapTopTopic"));
     }
 
     @Test
@@ -78,7 +78,7 @@ class NamingTest extends Simulation {
         String line = until(PACKS, second -> start(1, EXPORT, tenants));
         assertHas("No topic stands out: the entries are spread over 41 topics\\. ", line);
         assertFalse(line.contains("narrow"), line);
-        assertEquals("", probe.diagnostics().topTopic());
+        assertEquals("", broker.text("HeapTopTopic"));
     }
 
     @Test
@@ -104,17 +104,29 @@ class NamingTest extends Simulation {
         }
         idle(MINUTE);
         String advice = probe.diagnostics().fix();
-        assertHas("^Let clients reuse one producer\\. Add heap if no client leaks", advice);
+        assertHas("^Let clients reuse one producer\\. If no broker names a leak .* add heap", advice);
         assertTrue(lines(PACKS).get(0).endsWith(advice), lines(PACKS).get(0));
     }
 
     @Test
-    void the_fix_for_a_named_client_comes_before_more_heap() {
-        String line = until(PACKS, second -> start(1, EXPORT, wide));
-        assertHas("export", probe.diagnostics().topClient());
-        for (String advice : List.of(line, probe.diagnostics().fix())) {
-            assertHas("(?i)reuse one producer.*add heap", advice);
-        }
+    void a_slow_leak_is_named_once_the_broker_packs_and_its_fix_is_not_more_heap() {
+        run(20 * MINUTE, 15 * SECOND, step -> start(1, EXPORT, narrow));
+        assertEquals("", broker.text("StopAdvice"));
+        fill(wide.get(0), 0, UNPACKED + 100);
+        run(MINUTE, 15 * SECOND, step -> start(1, EXPORT, narrow));
+        assertEquals("user shared, at 0.0.0.1 client.id \"export\"", broker.text("HeapTopClient"));
+        assertEquals("shared\texport\tnarrow", broker.text("HeapTopSource"));
+        assertEquals("Let the client reuse one producer", broker.text("HeapFix"));
+    }
+
+    @Test
+    void a_healthy_client_with_most_bytes_is_not_named_in_place_of_the_leak() {
+        start(1_100, BILLING, narrow);
+        start(24, EXPORT, wide);
+        idle(MINUTE);
+        assertEquals("user shared, at 0.0.0.2 client.id \"billing\"", broker.text("HeapTopClient"));
+        assertHas("--entity-name billing$", broker.text("StopAdvice"));
+        assertEquals(1, broker.status().exitStatus());
     }
 
     @Test
@@ -123,7 +135,7 @@ class NamingTest extends Simulation {
         idle(HOUR);
         start(2, BILLING, narrow);
         idle(MINUTE);
-        assertEquals("", probe.diagnostics().topClient());
+        assertEquals("", broker.text("HeapTopClient"));
     }
 
     @Test
@@ -159,24 +171,7 @@ class NamingTest extends Simulation {
             start(5, BILLING.withClientId("export"), narrow);
             start(1, EXPORT, wide);
         });
-        assertHas("2 addresses \\(9\\d % from 0.0.0.1\\)", line);
-    }
-
-    @Test
-    void applications_with_a_user_for_each_pod_are_weighed_too() {
-        assertNamesOnlyExport(until(PACKS, second -> {
-            start(1, BILLING, narrow);
-            start(1, new Sender("pod-" + second, EXPORT.client()), wide.subList(0, 20));
-        }));
-    }
-
-    @Test
-    void the_whole_id_in_the_message_is_the_one_with_most_bytes() {
-        String line = until(PACKS, second -> {
-            writeOneByOne(EXPORT.withClientId("tenant-4711"), newProducerId());
-            start(5, EXPORT.withClientId("tenant-12"), narrow);
-        });
-        assertHas("such as \"tenant-4711\" \\(9\\d %\\)", line);
+        assertNamesOnlyExport(line);
     }
 
     @Test
@@ -208,18 +203,5 @@ class NamingTest extends Simulation {
                 start(1, EXPORT.withClientId("export-" + second + "-" + i), narrow);
             }
         }));
-    }
-
-    @Test
-    void a_user_whose_clients_were_crowded_out_is_named_with_its_new_producer_ids() {
-        start(8, EXPORT, wide);
-        // The counts by bytes keep a name for each kind of state, so they are full first.
-        for (int user = 0; user < 4; user++) {
-            Sender sender = Sender.of("x".repeat(500_000) + user, 3);
-            start(1, sender, narrow);
-            broker.init(sender, newProducerId());
-        }
-        String line = until(PACKS, second -> write(narrow.get(0), newProducerId()));
-        assertHas("user shared \\(\\d+ %; 8 new producer IDs in", line);
     }
 }

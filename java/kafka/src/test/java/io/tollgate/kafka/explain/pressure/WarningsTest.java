@@ -82,9 +82,23 @@ class WarningsTest extends Simulation {
         }
         for (String line : lines("Tollgate ")) {
             if (RISKS.keySet().stream().anyMatch(line::startsWith)) {
-                assertWarns(line, "user shop-", "client.id \"checkout-*\"", leak.fix);
+                assertWarns(line, "user shop-", leak.fix);
             }
         }
+        // This heap is so small that its warnings can come before the evidence of a leak.
+        machine.freeBytes = () -> Long.MAX_VALUE;
+        run(WINDOW, second -> atRate(second, leak.inWindow, () -> send(leak)));
+        assertTrue(broker.text("HeapTopSource").contains("\tcheckout-{number}\t"), broker.text("HeapTopSource"));
+    }
+
+    @Test
+    void a_warning_names_a_leak_that_is_known() {
+        for (int second = 0; lines("Tollgate moves").isEmpty(); second++) {
+            broker.produce(
+                    Sender.of("shop", 1).withClientId("checkout-" + second), newProducerId(), topics.subList(0, 1));
+            broker.advance(100);
+        }
+        assertWarns(lines("Tollgate moves").get(0), "The leak is client.id \"checkout-{number}\" of user shop.");
     }
 
     @Test

@@ -14,6 +14,7 @@ import io.tollgate.kafka.wiring.HeapBudget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -37,7 +38,7 @@ class RemovalCheckTest {
         // The entries of a LogOnDisk have the timestamp 0.
         machine.wallAheadMs = 0;
         disk.log.expirationMs = 24 * HOUR_MS;
-        probe.join(new GuardedBroker(machine, user -> ""));
+        probe.join(new GuardedBroker(machine, List::of));
         budget.configure(Simulation.settings(Map.of()));
         disk.load(budget);
     }

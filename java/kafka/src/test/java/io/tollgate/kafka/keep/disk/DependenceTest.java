@@ -70,7 +70,7 @@ class DependenceTest {
         machine = new FakeMachine(heapBytes, new Random(1)::nextLong);
         budget = machine.budget();
         probe = new BudgetProbe(budget);
-        probe.join(new GuardedBroker(machine, user -> ""));
+        probe.join(new GuardedBroker(machine, List::of));
         budget.configure(Simulation.settings(Map.of()));
         log.load(budget);
     }

@@ -148,7 +148,7 @@ class SnapshotSharesTest {
 
     @Test
     void transactional_ids_count_against_the_stock_limit() throws IOException {
-        probe().join(new GuardedBroker(machine, user -> ""));
+        probe().join(new GuardedBroker(machine, List::of));
         machine.transactionalIds = 10;
         addProducers(logs.get(0), STOCK);
         logs.get(0).roll();

@@ -248,7 +248,7 @@ class SnapshotsTest {
         disk.write(0, ENTRIES);
         disk.roll();
         start("enforce");
-        probe().join(new GuardedBroker(machine, user -> ""));
+        probe().join(new GuardedBroker(machine, List::of));
         probe().tick();
         String line = lines.soFar().get(2);
         assertTrue(line.startsWith("Tollgate packs producers: ") && line.contains("took 3.0 MB"), line);

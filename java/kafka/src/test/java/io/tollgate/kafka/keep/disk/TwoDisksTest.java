@@ -66,7 +66,7 @@ class TwoDisksTest extends Simulation {
         assertTrue(peakBytes < 1.3 * BUDGET_BYTES, "peak " + peakBytes);
         assertEquals(1, broker.jmx("StoreBlocked"));
         assertEquals(0, broker.missing());
-        assertTrue(probe.diagnostics().topClient().startsWith("user leak"));
+        assertTrue(broker.text("HeapTopClient").contains("user leak"));
     }
 
     @Test

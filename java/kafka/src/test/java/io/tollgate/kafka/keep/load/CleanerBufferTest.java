@@ -11,6 +11,7 @@ import io.tollgate.kafka.sim.FakeMachine;
 import io.tollgate.kafka.sim.Simulation;
 import io.tollgate.kafka.wiring.BudgetProbe;
 import io.tollgate.kafka.wiring.HeapBudget;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -68,7 +69,7 @@ class CleanerBufferTest {
                 "log.cleaner.dedupe.buffer.size", Integer.toString(2 * BYTES),
                 "log.cleaner.threads", "2")));
         machine.isStarting = true;
-        new BudgetProbe(budget).join(new GuardedBroker(machine, user -> ""));
+        new BudgetProbe(budget).join(new GuardedBroker(machine, List::of));
         budget.cleanerBuffer().expectCleaner();
         FakeLog log = new FakeLog("loaded");
         for (long id = 0; id < producers; id++) {

@@ -36,7 +36,7 @@ class PackingTest extends Simulation {
         assertEquals(0, probe.steps().highest());
         assertEquals(1, lines("").size(), lines("").toString());
         String line = lines("Tollgate packs").get(0);
-        assertTrue(line.contains("topic flooded") && line.matches(".*user leak \\(100 %; .*client.id \"app\".*"), line);
+        assertTrue(line.contains("topic flooded") && line.contains("user leak (100 %), at 0.0.0.1 "), line);
 
         idle(WINDOW + MINUTE);
         assertEquals(1, lines("Tollgate no longer packs").size());
