@@ -87,7 +87,7 @@ tests:
           - exp_labels: { severity: warning, job: kafka, instance: b, user: alice }
             exp_annotations:
               summary: "Tollgate throttles alice on b: too many new producer IDs"
-              description: "Its quota has been used up for 15 minutes. Messages that waited longer than delivery.timeout.ms have failed. If the application makes a producer per message, fix the application. Otherwise raise the quota: the broker's log has the command. To find the log, see docs/install.md#where-things-are."
+              description: "Its quota has been used up for 15 minutes. Messages that waited longer than delivery.timeout.ms have failed. If the application makes a producer per message, fix the application, and keep the quota. Search the broker's log for 'Tollgate throttled': it names the application, and says what to do. To find the log, see docs/install.md#where-things-are."
       - { eval_time: 10m, alertname: TollgateUserThrottled, exp_alerts: [] }
       - eval_time: 20m
         alertname: TollgateFalsePositives
@@ -429,38 +429,28 @@ tests:
         eval_time: 7m
         exp_samples:
           - { labels: '{alertname="TollgateNearLimit", instance="pauses", severity="warning"}', value: 1 }
-      # Each fires in all of these 90 minutes.
+      # It fires in all of these 90 minutes, and silences the forecast.
       - expr: 'sum by (alertname, instance) (count_over_time(ALERTS{alertstate="firing"}[89m30s]))'
         eval_time: 100m
         exp_samples:
           - { labels: '{alertname="TollgateNearLimit", instance="pauses"}', value: 90 }
-          - { labels: '{alertname="TollgateExpectsHarm", instance="pauses"}', value: 90 }
           - { labels: '{alertname="TollgateNearLimit", instance="restarts"}', value: 90 }
       - { expr: 'ALERTS{instance="pauses"}', eval_time: 135m, exp_samples: [] }
-    alert_rule_test:
-      - eval_time: 1h
-        alertname: TollgateExpectsHarm
-        exp_alerts:
-          - exp_labels: { severity: warning, job: kafka, instance: pauses }
-            exp_annotations:
-              summary: "Producer state on pauses reaches its heap limit if it grows again"
-              source: unknown
-              description: "In mode enforce, Tollgate then refuses new producers of the heaviest clients. Search the broker's log for 'Tollgate expects': it names the application, any disk that fills up, and the fix (docs/troubleshooting.md). To find the log, see docs/install.md#where-things-are."
 
   - name: the alerts say whether the heap or a disk fills up
     interval: 1m
     input_series:
-      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="disk"}', values: '72x20' }
-      - { series: 'tollgate_disk_limit_percent{job="kafka", instance="disk"}', values: '72x20' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="disk"}', values: '60x20 72x4' }
+      - { series: 'tollgate_disk_limit_percent{job="kafka", instance="disk"}', values: '60x20 72x4' }
       - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="disk"}', values: '7200x20' }
       - { series: 'tollgate_disk_next_step_seconds{job="kafka", instance="disk"}', values: '7200x20' }
       # Its heap is fuller, but its disk fills faster.
-      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="both"}', values: '72x20' }
-      - { series: 'tollgate_disk_limit_percent{job="kafka", instance="both"}', values: '50x20' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="both"}', values: '60x20 72x4' }
+      - { series: 'tollgate_disk_limit_percent{job="kafka", instance="both"}', values: '50x25' }
       - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="both"}', values: '7200x20' }
       - { series: 'tollgate_disk_next_step_seconds{job="kafka", instance="both"}', values: '7200x20' }
-      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="heap"}', values: '72x20' }
-      - { series: 'tollgate_disk_limit_percent{job="kafka", instance="heap"}', values: '71x20' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="heap"}', values: '60x20 72x4' }
+      - { series: 'tollgate_disk_limit_percent{job="kafka", instance="heap"}', values: '59x20 71x4' }
       - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="heap"}', values: '7200x20' }
       - { series: 'tollgate_disk_next_step_seconds{job="kafka", instance="heap"}', values: '-1x20' }
       # Its leak pauses, and so its forecast ends.
@@ -469,7 +459,7 @@ tests:
       - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="paused"}', values: '7200x15 -1x5' }
       - { series: 'tollgate_disk_next_step_seconds{job="kafka", instance="paused"}', values: '7200x15 -1x5' }
     alert_rule_test:
-      - eval_time: 20m
+      - eval_time: 25m
         alertname: TollgateNearLimit
         exp_alerts:
           - exp_labels: { severity: warning, job: kafka, instance: disk }
@@ -565,14 +555,10 @@ tests:
       - expr: 'max by (alertname, instance) (count_over_time(ALERTS{alertstate="firing", alertname!="TollgateNoMetrics"}[89m30s]))'
         eval_time: 107m
         exp_samples:
-          - { labels: '{alertname="TollgateNearLimit", instance="full"}', value: 90 }
-          - { labels: '{alertname="TollgatePacksProducers", instance="full"}', value: 90 }
-          - { labels: '{alertname="TollgateRefusesNewProducers", instance="full"}', value: 90 }
           - { labels: '{alertname="TollgateStoreBlocked", instance="full"}', value: 90 }
           - { labels: '{alertname="TollgateExpectsHarm", instance="grows"}', value: 90 }
           - { labels: '{alertname="TollgateHeapUnprotected", instance="off"}', value: 90 }
           - { labels: '{alertname="TollgateProducerIdsFillHeap", instance="off"}', value: 90 }
-          - { labels: '{alertname="TollgateProducerIdsGrowing", instance="off"}', value: 90 }
       - expr: 'count(ALERTS{alertstate="firing", alertname="TollgateNoMetrics"})'
         eval_time: 30m
         exp_samples: [{ labels: '{}', value: 4 }]
@@ -580,31 +566,22 @@ tests:
   - name: the alerts name the client, and the stock limit is an event
     interval: 1m
     input_series:
-      # Its leak runs until minute 40. It is beyond the limit from minute 10 to 49, but for a restart.
+      # It names its leak until minute 55. It is beyond the limit from minute 10 to 49, but for a restart.
       - { series: 'tollgate_mode{job="kafka", instance="leader", mode="enforce"}', values: '1x90' }
       - { series: 'tollgate_packed_entries{job="kafka", instance="leader"}', values: '1000x90' }
-      - { series: 'tollgate_admitted_producer_ids_total{job="kafka", instance="leader"}', values: '0+50x40 2000x50' }
       - { series: 'tollgate_beyond_stock_limit{job="kafka", instance="leader"}', values: '0x9 1x19 0x2 1x16 0x40' }
-      - { series: 'tollgate_top_source{job="kafka", instance="leader", user="shop", client_id="checkout-*", topic="orders"}', values: '1x90' }
+      - { series: 'tollgate_top_source{job="kafka", instance="leader", user="shop", client_id="checkout-*", topic="orders"}', values: '1x19 stale _x9 1x25 stale' }
       # It sees no client.
       - { series: 'tollgate_mode{job="kafka", instance="follower", mode="enforce"}', values: '1x90' }
       - { series: 'tollgate_beyond_stock_limit{job="kafka", instance="follower"}', values: '0x9 1x39 0x40' }
       - { series: 'tollgate_top_source{job="kafka", instance="follower", topic="orders"}', values: '1x90' }
-      # After a leak, another application starts all its instances.
-      - { series: 'tollgate_mode{job="kafka", instance="deployed", mode="enforce"}', values: '1x90' }
-      - { series: 'tollgate_packed_entries{job="kafka", instance="deployed"}', values: '1000x90' }
-      - { series: 'tollgate_admitted_producer_ids_total{job="kafka", instance="deployed"}', values: '0x4 0+200x5 1000x80' }
-      - { series: 'tollgate_top_source{job="kafka", instance="deployed", user="shop", client_id="billing", topic="bills"}', values: '1x90' }
-      # Its budget holds all that its busiest client adds.
-      - { series: 'tollgate_mode{job="kafka", instance="calm", mode="enforce"}', values: '1x90' }
-      - { series: 'tollgate_admitted_producer_ids_total{job="kafka", instance="calm"}', values: '0+50x90' }
-      - { series: 'tollgate_top_source{job="kafka", instance="calm", user="shop", client_id="billing", topic="bills"}', values: '1x90' }
     promql_expr_test:
       - expr: 'group by (instance, user, client_id, topic) (last_over_time(ALERTS{alertname="TollgateClientLeaks", alertstate="firing"}[90m]))'
         eval_time: 90m
         exp_samples:
           - { labels: '{instance="leader", user="shop", client_id="checkout-*", topic="orders"}', value: 1 }
-      - { expr: 'ALERTS{alertname="TollgateClientLeaks"}', eval_time: 46m, exp_samples: [] }
+      - { expr: 'count(ALERTS{alertname="TollgateClientLeaks"})', eval_time: 28m, exp_samples: [{ labels: '{}', value: 1 }] }
+      - { expr: 'ALERTS{alertname="TollgateClientLeaks"}', eval_time: 72m, exp_samples: [] }
       - { expr: 'ALERTS{alertname="TollgateBeyondStockLimit"}', eval_time: 9m, exp_samples: [] }
       - { expr: 'ALERTS{alertname="TollgateBeyondStockLimit"}', eval_time: 66m, exp_samples: [] }
     alert_rule_test:
@@ -621,3 +598,34 @@ tests:
               summary: "follower depends on Tollgate: a stock broker could not hold its producer state"
               source: "user unknown, client.id unknown, topic orders"
               description: *beyond
+
+  - name: one incident has one stage at a time, and a stop raises no alert
+    interval: 1m
+    input_series:
+      # A leak fills a disk. The disk is enlarged in minute 110, and the state is gone in minute 130.
+      - { series: 'tollgate_mode{job="kafka", instance="disk", mode="enforce"}', values: '1x180' }
+      - { series: 'tollgate_packed_entries{job="kafka", instance="disk"}', values: '1000x129 0x50' }
+      - { series: 'tollgate_beyond_stock_limit{job="kafka", instance="disk"}', values: '0x29 1x99 0x50' }
+      - { series: 'tollgate_heap_next_step_seconds{job="kafka", instance="disk"}', values: '-1x44 7200x44 -1x90' }
+      - { series: 'tollgate_heap_limit_percent{job="kafka", instance="disk"}', values: '9x69 75x19 100x19 50x19 0x50' }
+      - { series: 'tollgate_store_blocked{job="kafka", instance="disk"}', values: '0x89 1x19 0x70' }
+      - { series: 'tollgate_refused_for_heap_requests_total{job="kafka", instance="disk"}', values: '0x90 9+9x21 200x70' }
+      # A command has stopped its leak.
+      - { series: 'tollgate_mode{job="kafka", instance="stopped", mode="enforce"}', values: '1x180' }
+      - { series: 'tollgate_top_source{job="kafka", instance="stopped", user="shop", client_id="app"}', values: '1x180' }
+      - { series: 'tollgate_user_throttled_requests_total{job="kafka", instance="stopped", user="client.id app of user shop"}', values: '0+9x180' }
+      - { series: 'tollgate_user_admitted_producer_ids_per_hour{job="kafka", instance="stopped", user="client.id app of user shop"}', values: '100x180' }
+      - { series: 'tollgate_user_quota_producer_ids_per_hour{job="kafka", instance="stopped", user="client.id app of user shop"}', values: '100x180' }
+    promql_expr_test:
+      - expr: 'max_over_time(count(ALERTS{instance="disk", alertstate="firing"})[3h:1m])'
+        eval_time: 3h
+        exp_samples: [{ labels: '{}', value: 1 }]
+      - expr: 'group by (alertname, instance) (last_over_time(ALERTS{alertstate="firing", instance=~"disk|stopped"}[3h]))'
+        eval_time: 3h
+        exp_samples:
+          - { labels: '{alertname="TollgatePacksProducers", instance="disk"}', value: 1 }
+          - { labels: '{alertname="TollgateBeyondStockLimit", instance="disk"}', value: 1 }
+          - { labels: '{alertname="TollgateExpectsHarm", instance="disk"}', value: 1 }
+          - { labels: '{alertname="TollgateNearLimit", instance="disk"}', value: 1 }
+          - { labels: '{alertname="TollgateStoreBlocked", instance="disk"}', value: 1 }
+          - { labels: '{alertname="TollgateClientLeaks", instance="stopped"}', value: 1 }
