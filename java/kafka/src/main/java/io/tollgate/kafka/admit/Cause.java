@@ -8,7 +8,9 @@ enum Cause {
     QUOTA,
     HEAP,
     /** It would overtake a refused batch. */
-    ORDER;
+    ORDER,
+    /** It would do so if this broker became its leader just now. */
+    NOT_LEADER;
 
     /** For the client. */
     String message(String user, int throttleMs) {
@@ -19,7 +21,8 @@ enum Cause {
             case HEAP ->
                 "User '" + user + "' has used too many new producer IDs for this broker's heap ("
                         + Setting.HEAP_SHARE.key + "). Retry in " + throttleMs + " ms";
-            case ORDER -> "An earlier batch of this producer was throttled. Send that one first";
+            case ORDER -> "An earlier batch of this producer was not written. Send that one first";
+            case NOT_LEADER -> "This broker does not lead the partition";
         };
     }
 }

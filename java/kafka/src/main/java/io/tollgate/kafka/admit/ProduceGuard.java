@@ -142,12 +142,16 @@ final class ProduceGuard implements AutoCloseable {
         if (refused.wouldOvertake(produce.user(), produce.batches(Presence.ABSENT), nowMs)) {
             return new Refuse(Cause.ORDER, 0);
         }
+        // This broker could become the leader before Kafka looks, so it answers in Kafka's place.
+        List<Batch> notLed = produce.batches(Presence.NOT_LED);
+        if (notLed.size() == produce.writes().size() && refused.wouldOvertake(produce.user(), notLed, nowMs)) {
+            return new Refuse(Cause.NOT_LEADER, 0);
+        }
         Verdict verdict = isFree ? Verdict.PASS : charge(produce, nowMs);
         if (verdict == Verdict.PASS) {
             refused.passed(produce.user(), produce.batches(Presence.ABSENT, Presence.PRESENT));
-            List<Batch> notLed = produce.batches(Presence.NOT_LED);
             if (!notLed.isEmpty() && mode.allows(Capability.THROTTLE)) {
-                refused.turnedAway(quota.sender(produce.user(), produce.client(), nowMs), notLed, nowMs);
+                refused.refused(quota.sender(produce.user(), produce.client(), nowMs), notLed, nowMs);
             }
         }
         return verdict;
@@ -277,7 +281,9 @@ final class ProduceGuard implements AutoCloseable {
 
     private void refuse(Produce produce, Refuse refuse, long nowMs) {
         String user = produce.user();
-        short errorCode = RefusalCode.of(produce.client().software(), produce.version());
+        short errorCode = refuse.cause() == Cause.NOT_LEADER
+                ? RefusalCode.NOT_LEADER_OR_FOLLOWER
+                : RefusalCode.of(produce.client().software(), produce.version());
         String message = refuse.cause().message(user, refuse.throttleMs());
         boolean tellClient = RefusalCode.takesThrottleTime(produce.client().software(), produce.version());
         int throttleMs = tellClient ? refuse.throttleMs() : Math.min(refuse.throttleMs(), MAX_UNTOLD_MS);

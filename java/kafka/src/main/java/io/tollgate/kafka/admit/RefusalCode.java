@@ -7,6 +7,8 @@ import io.tollgate.kafka.broker.Client;
  * retry after that code, so it depends on the library.
  */
 final class RefusalCode {
+    /** Kafka's own answer for a partition that the broker does not lead. */
+    static final short NOT_LEADER_OR_FOLLOWER = 6;
     /** Every client library that was tested retries after it. */
     static final short REQUEST_TIMED_OUT = 7;
     /** Says what happened. But librdkafka, sarama, aiokafka and kafkajs do not retry after it. */

@@ -21,9 +21,8 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
  * batch only passes if no refused batch of the same producer ID and partition has a lower sequence
  * number. A partition that has state for the producer ID checks the order itself.
  *
- * <p>Kafka has the same race when it turns a first batch away because it is not the leader yet. On
- * a stock broker, the second batch follows within a millisecond. But a refusal mutes the connection
- * for seconds, and keeps many first batches unwritten. So while this broker refuses anybody, those
+ * <p>Kafka has the same race when it turns a first batch away because it is not the leader yet. A
+ * refusal widens that race from a millisecond to seconds, because it mutes the connection. So those
  * batches count as refused, too.
  *
  * <p>For each partition this keeps the sequence number that is expected next and the highest one
@@ -81,8 +80,6 @@ final class RefusedBatches {
     private final Map<String, Group> users = new HashMap<>();
     private final Map<Sender, Group> senders = new HashMap<>();
     private int batches;
-    /** Until when the batches count that Kafka has turned away. */
-    private long refusingUntilMs = Long.MIN_VALUE;
 
     /** @param keepMs how long a refused batch is expected back */
     RefusedBatches(long keepMs) {
@@ -120,7 +117,7 @@ final class RefusedBatches {
                 continue;
             }
             Expected expected = producer.expected.get(Partition.of(batch));
-            if (expected != null && batch.sequence() > expected.next && nowMs < refusingUntilMs) {
+            if (expected != null && batch.sequence() > expected.next) {
                 return true;
             }
         }
@@ -131,12 +128,6 @@ final class RefusedBatches {
      * Adds the batches of a refused request. Only a refusal of the lowest batch extends the time.
      */
     synchronized void refused(Sender sender, List<Batch> request, long nowMs) {
-        refusingUntilMs = Math.max(refusingUntilMs, nowMs + keepMs);
-        turnedAway(sender, request, nowMs);
-    }
-
-    /** Adds the batches of partitions that this broker does not lead, which Kafka refuses. */
-    synchronized void turnedAway(Sender sender, List<Batch> request, long nowMs) {
         for (Batch batch : request) {
             Id id = new Id(sender.user(), batch.producerId());
             Producer producer = producers.get(id);

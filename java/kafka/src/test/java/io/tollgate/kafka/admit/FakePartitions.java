@@ -86,7 +86,9 @@ final class FakePartitions extends FakeBroker {
         if (failureToRefuse != null) {
             throw failureToRefuse;
         }
-        assertEquals(RefusalCode.REQUEST_TIMED_OUT, errorCode);
+        boolean isLed = !(request instanceof Request produce)
+                || produce.batches.stream().anyMatch(batch -> led.contains(batch.partition()));
+        assertEquals(isLed ? RefusalCode.REQUEST_TIMED_OUT : RefusalCode.NOT_LEADER_OR_FOLLOWER, errorCode);
         refusals.add(Math.max(throttle.toldMs(), throttle.mutedMs()));
         hasTold = throttle.toldMs() > 0;
         lastMessage = message;

@@ -126,7 +126,10 @@ class GuardTest extends ProduceRig {
         }
         Thread.sleep(30);
         assertFalse(passes(request(batch(0, producerId, 1))));
-        assertFalse(guard.interceptProduce(request(batch(9, producerId, 1))));
+        // The next batch gets Kafka's own error at once, which sends it to the leader.
+        assertTrue(guard.interceptProduce(request(batch(9, producerId, 1))));
+        assertEquals("This broker does not lead the partition", broker.lastMessage);
+        assertEquals(0, broker.refusals.getLast());
     }
 
     @Test
@@ -373,11 +376,17 @@ class GuardTest extends ProduceRig {
     }
 
     @Test
-    void a_broker_that_refuses_nobody_leaves_the_order_to_kafka() throws Exception {
-        guard(10, "enforce");
-        assertFalse(guard.interceptProduce(request(batch(7, 2, 0))));
-        broker.led.add(7);
-        assertTrue(passes(request(batch(7, 2, 1))));
+    void only_mode_enforce_keeps_a_second_batch_behind_one_that_kafka_turned_away() throws Exception {
+        for (String mode : List.of("enforce", "pack")) {
+            guard(10, mode);
+            broker.led.remove(7);
+            assertFalse(guard.interceptProduce(request(batch(7, 2, 0))));
+            assertEquals(mode.equals("enforce"), guard.interceptProduce(request(batch(7, 2, 1))), "as a follower");
+            broker.led.add(7);
+            assertEquals(mode.equals("enforce"), guard.interceptProduce(request(batch(7, 2, 1))), "as the leader");
+            assertEquals(0, total("Faults"));
+            guard.close();
+        }
     }
 
     @Test
