@@ -13,7 +13,7 @@
 # Kafka quotes some user names in JMX with ObjectName.quote: they get quotation marks, \ before each
 # \ " * and ?, and \n for a line break. The rules remove the quotation marks. The backslashes stay
 # in a user's label, so that no two users have the same label. The quota of a client ID has the name
-# that its operator typed.
+# that its operator typed, unless that has more than six such characters.
 includeObjectNames:
   - "kafka.server:type=ProducerIds,*"
   - "kafka.server:type=ReplicaManager,name=ProducerIdCount"
@@ -23,6 +23,13 @@ rules:
     name: kafka_server_replicamanager_produceridcount
     type: GAUGE
     help: Producer IDs that the broker holds, counted once for each partition.
+
+  - pattern: '^kafka.server<type=ProducerIds, leak=\d+><>Source: (.*)\t(.*)\t(.*)'
+    name: tollgate_leak
+    type: GAUGE
+    help: One series for each client that leaks producers.
+    labels: { user: '$1', client_id: '$2', topic: '$3' }
+    value: 1
 
   # Generated from here on by scripts/generate: the rules for each user, then those for the sums.
   - pattern: '^kafka.server<type=ProducerIds, user=(?:"(client\.id [^\\]*)(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?(?:\\([^n][^\\]*))?"|"(.*)"|([^"]*))><>Known:'

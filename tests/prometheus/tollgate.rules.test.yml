@@ -616,11 +616,26 @@ tests:
       - { series: 'tollgate_user_throttled_requests_total{job="kafka", instance="stopped", user="client.id app of user shop"}', values: '0+9x180' }
       - { series: 'tollgate_user_admitted_producer_ids_per_hour{job="kafka", instance="stopped", user="client.id app of user shop"}', values: '100x180' }
       - { series: 'tollgate_user_quota_producer_ids_per_hour{job="kafka", instance="stopped", user="client.id app of user shop"}', values: '100x180' }
+      # A second leak has many users, and a quota beside those two throttles a healthy client.
+      - { series: 'tollgate_leak{job="kafka", instance="stopped", user="shop", client_id="app"}', values: '1x180' }
+      - { series: 'tollgate_leak{job="kafka", instance="stopped", client_id="job-{pod}"}', values: '1x180' }
+      - { series: 'tollgate_user_throttled_requests_total{job="kafka", instance="stopped", user="client.id job-{pod}"}', values: '0+9x180' }
+      - { series: 'tollgate_user_throttled_requests_total{job="kafka", instance="stopped", user="client.id other"}', values: '0x99 9+9x80' }
     promql_expr_test:
+      - expr: 'count by (alertname, client_id, user) (ALERTS{instance="stopped"})'
+        eval_time: 3h
+        exp_samples:
+          - { labels: '{alertname="TollgateClientLeaks", user="shop", client_id="app"}', value: 1 }
+          - { labels: '{alertname="TollgateClientLeaks", client_id="job-{pod}"}', value: 1 }
+          - { labels: '{alertname="TollgateUserThrottled", user="client.id other"}', value: 1 }
+      # No minute between two stages is silent.
+      - expr: 'count_over_time(count(ALERTS{instance="disk", alertstate="firing"})[119m30s:1m])'
+        eval_time: 140m
+        exp_samples: [{ labels: '{}', value: 120 }]
       - expr: 'max_over_time(count(ALERTS{instance="disk", alertstate="firing"})[3h:1m])'
         eval_time: 3h
         exp_samples: [{ labels: '{}', value: 1 }]
-      - expr: 'group by (alertname, instance) (last_over_time(ALERTS{alertstate="firing", instance=~"disk|stopped"}[3h]))'
+      - expr: 'group by (alertname, instance) (last_over_time(ALERTS{alertstate="firing", instance="disk"}[3h]))'
         eval_time: 3h
         exp_samples:
           - { labels: '{alertname="TollgatePacksProducers", instance="disk"}', value: 1 }
@@ -628,4 +643,3 @@ tests:
           - { labels: '{alertname="TollgateExpectsHarm", instance="disk"}', value: 1 }
           - { labels: '{alertname="TollgateNearLimit", instance="disk"}', value: 1 }
           - { labels: '{alertname="TollgateStoreBlocked", instance="disk"}', value: 1 }
-          - { labels: '{alertname="TollgateClientLeaks", instance="stopped"}', value: 1 }

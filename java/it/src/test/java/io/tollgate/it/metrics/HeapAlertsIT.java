@@ -237,6 +237,8 @@ class HeapAlertsIT {
         assertFirstRow(0);
         Eventually.assertEquals(Set.of("TollgateClientLeaks", "TollgateBeyondStockLimit"), this::activeAlerts);
         assertSourceIsNamed("ALERTS{alertname=\"TollgateClientLeaks\"}");
+        Eventually.assertEquals(1.0, () -> prometheus.value("tollgate_leak"));
+        assertSourceIsNamed("tollgate_leak");
         assertSourceIsNamed(Dashboard.queriesOf("Top source on each broker").get(0));
         assertEquals(1.0, titled("Top source on each broker"));
         assertStatus(1, "keeps producers on disk", TOPIC, (String) broker.attribute(Guarded.TOTALS, "HeapFix"));
@@ -358,7 +360,9 @@ class HeapAlertsIT {
         return states.keySet();
     }
 
-    /** Returns the active alerts of the heap and the disk, of which each silences the earlier ones. */
+    /**
+     * Returns the active alerts of the heap and the disk, of which each silences the earlier ones.
+     */
     private Set<String> stages() throws Exception {
         Set<String> stages = activeAlerts();
         stages.remove("TollgateClientLeaks");

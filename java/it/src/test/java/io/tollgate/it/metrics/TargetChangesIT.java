@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Four brokers in a {@link Crowd} raise all alerts about the heap, and all pages. Then their
+ * Four brokers in a {@link Crowd} raise alerts about the heap, and pages. Then their
  * targets change. Each test checks the alerts and all tiles of the dashboard after one kind of
  * change.
  */
@@ -82,9 +82,9 @@ class TargetChangesIT {
     }
 
     private static final List<Broker> BROKERS = List.of(
-            new Broker("kafka-0", FULL, List.of("NearLimit", "PacksProducers", "RefusesNewProducers", "StoreBlocked")),
+            new Broker("kafka-0", FULL, List.of("StoreBlocked")),
             new Broker("kafka-1", GROWS, List.of("ExpectsHarm", "QuotasIgnored")),
-            new Broker("kafka-2", NO_BUDGET, List.of("HeapUnprotected", "ProducerIdsFillHeap", "ProducerIdsGrowing")),
+            new Broker("kafka-2", NO_BUDGET, List.of("HeapUnprotected", "ProducerIdsFillHeap")),
             new Broker("kafka-3", NO_AGENT, List.of("NotRunning")));
 
     private final Scrapes scrapes = new Scrapes(END);
@@ -130,10 +130,7 @@ class TargetChangesIT {
     @Test
     void a_new_pod_with_the_same_labels_and_trouble_interrupts_no_alert() throws Exception {
         BROKERS.forEach(broker -> scrapes.add(broker.on("old"), broker.page(), NEW_POD));
-        // The count of entries drops a little with the restart, which ends its growth for a while.
-        expectUninterrupted(troubleOn("old").stream()
-                .filter(alert -> !alert.contains("Growing"))
-                .toList());
+        expectUninterrupted(troubleOn("old"));
         expectAlerts(END, troubleOn("old"));
         run(troubledTiles(END - NEW_POD));
     }

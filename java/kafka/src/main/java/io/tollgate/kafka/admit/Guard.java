@@ -16,6 +16,7 @@ import io.tollgate.kafka.jvm.Jvm;
 import io.tollgate.kafka.log.Faults;
 import io.tollgate.kafka.report.Beans;
 import io.tollgate.kafka.report.Context;
+import io.tollgate.kafka.report.LeakBeans;
 import io.tollgate.kafka.report.LeakLog;
 import io.tollgate.kafka.report.QuotaCommand;
 import io.tollgate.kafka.report.StopAdvice;
@@ -42,6 +43,7 @@ public final class Guard implements BrokerGuard {
     private final Beans beans;
     private final NewProducers clients;
     private final LeakLog leaks;
+    private final LeakBeans leakBeans;
     private final Users users;
     private final ThrottleLog throttles;
     private final ProducerIdQuota quota;
@@ -80,6 +82,7 @@ public final class Guard implements BrokerGuard {
         this.throttles = new ThrottleLog(context, liveQuotas, clients, commands);
         StopAdvice advice = new StopAdvice(mode, liveQuotas, commands);
         this.leaks = new LeakLog(clients, advice);
+        this.leakBeans = new LeakBeans(beans);
         this.quota = new ProducerIdQuota(context, engine, liveQuotas, users, clients, leaks, throttles);
         this.member = budget.newMember(context, heapAdapter, clients::leaks);
         HeapGuard heap = member.guard();
@@ -212,6 +215,7 @@ public final class Guard implements BrokerGuard {
         long nowMs = clock.getAsLong();
         clients.judge(member.isShortOfHeap(), nowMs);
         leaks.update(nowMs);
+        leakBeans.update(clients.leaks());
     }
 
     private void sweepWaiters() {

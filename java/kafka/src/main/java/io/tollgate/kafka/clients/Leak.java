@@ -14,7 +14,8 @@ import io.tollgate.kafka.log.AgentLog;
  * @param topic the topic that most of its producers wrote to first, or ""
  * @param clients its addresses, client ID and library, as the log names them
  * @param extent how many producers it has abandoned in what time, as a phrase
- * @param others the other clients that the broker has lately seen with that name, as a phrase, or ""
+ * @param others the other clients that the broker has lately seen with that name, as a phrase, or
+ *     ""
  */
 public record Leak(
         String user, ClientName name, Origin example, String topic, String clients, String extent, String others) {
@@ -32,17 +33,24 @@ public record Leak(
         return quotas.of(account).perHour() <= STOP_PER_HOUR && (!hasManyUsers || account.user() == null);
     }
 
+    /** Returns its client ID for people. A star stands for random letters. */
+    static String idOf(ClientName name, Origin example) {
+        return name == null ? example.firstWord() + "*" : name.name();
+    }
+
     /** Returns its client ID for a metric's label, which is never empty. */
     public String label() {
-        if (name == null) {
-            return "*";
-        }
-        return name.name().isEmpty() ? "\"\"" : name.name();
+        return idOf(name, example).isEmpty() ? "\"\"" : idOf(name, example);
+    }
+
+    /** Returns its user, client ID and topic for a metric, with tabs between them. */
+    public String source() {
+        return AgentLog.oneLine(user == null ? "" : user) + "\t" + AgentLog.oneLine(label()) + "\t" + topic;
     }
 
     /** Returns its user and client ID, which are the same for as long as it is the same leak. */
     public String title() {
-        return "client.id " + Phrases.quote(name == null ? "*" : name.name()) + " of " + whose();
+        return "client.id " + Phrases.quote(idOf(name, example)) + " of " + whose();
     }
 
     /** Returns its user and its clients. */

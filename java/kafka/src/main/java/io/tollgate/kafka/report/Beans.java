@@ -22,7 +22,8 @@ import javax.management.ObjectName;
 /**
  * The agent's MBeans, named in the way of Kafka's own: {@code kafka.server:type=ProducerIds} has
  * the sums, and {@code kafka.server:type=ProducerIds,user=...} is there for each user that the
- * engine holds. They read the engine when they are read, and compute nothing otherwise.
+ * engine holds. Each leak has one with {@code leak=NUMBER}.
+ * They read the engine when they are read, and compute nothing otherwise.
  *
  * <p>{@value #REMOVAL} says whether the agent can be removed. It is a bean of its own, so that no
  * scrape of the others makes the broker read its logs.
@@ -38,6 +39,8 @@ public final class Beans implements AutoCloseable {
     private static final String REMOVAL = "kafka.server:type=ProducerIdsRemoval";
     private static final AttributeBean.Kind<String> ANSWER =
             new AttributeBean.Kind<>(List.of(new Metric<>("Answer", answer -> answer)), "");
+    private static final AttributeBean.Kind<String> LEAK =
+            new AttributeBean.Kind<>(List.of(new Metric<>("Source", source -> source)), "");
     private static final TollgateStats ZERO =
             new TollgateStats(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, Double.NaN, Double.NaN);
     /** Kafka puts other user names into quotes. */
@@ -100,6 +103,15 @@ public final class Beans implements AutoCloseable {
         if (!register(name, new AttributeBean<>(USER, snapshot))) {
             faults.add(new IllegalStateException(name + " is there already"));
         }
+    }
+
+    /** Adds the bean of a leak, which shows its user, client ID and topic. */
+    void addLeak(long number, String source) {
+        register(totalsName + ",leak=" + number, new AttributeBean<>(LEAK, () -> source));
+    }
+
+    void removeLeak(long number) {
+        unregister(totalsName + ",leak=" + number);
     }
 
     public void remove(String user) {

@@ -9,7 +9,9 @@ import io.tollgate.kafka.config.ClientQuotas.Users;
 import io.tollgate.kafka.config.Settings;
 import io.tollgate.kafka.log.Lines;
 import java.lang.management.ManagementFactory;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.function.IntFunction;
 import javax.management.MBeanServer;
 import javax.management.ObjectName;
@@ -174,6 +176,24 @@ class ClientQuotasTest extends ProduceRig {
         assertTrue(lines.soFar().get(before).contains("Keep this quota, because a client leaks"));
         assertTrue(
                 lines.soFar().stream().skip(before).noneMatch(line -> line.contains("raise")), lines.soFar()::toString);
+    }
+
+    @Test
+    void each_leak_has_a_bean_for_as_long_as_it_is_named() throws Exception {
+        start("pack");
+        for (int i = 0; i < 6; i++) {
+            admitted("alice", "checkout");
+            admitted("bob", "billing");
+        }
+        jvm.advance(5_000);
+        ObjectName leaks = new ObjectName("kafka.server:type=ProducerIds,leak=*");
+        Set<Object> sources = new HashSet<>();
+        for (ObjectName leak : JMX.queryNames(leaks, null)) {
+            sources.add(JMX.getAttribute(leak, "Source"));
+        }
+        assertEquals(Set.of("alice\tcheckout\tt", "bob\tbilling\tt"), sources);
+        jvm.advance(16 * 60_000);
+        assertEquals(Set.of(), JMX.queryNames(leaks, null));
     }
 
     @Test

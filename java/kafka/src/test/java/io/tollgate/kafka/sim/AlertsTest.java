@@ -34,6 +34,8 @@ class AlertsTest {
             "instance:tollgate_heap_limit_percent:max30m",
             "instance:tollgate_heap:near_limit",
             "instance:tollgate_heap:expects_harm",
+            // It never fires here, but defines an annotation that the two share.
+            "TollgateStoreBlocked",
             "TollgateNearLimit",
             "TollgateExpectsHarm");
 
