@@ -105,7 +105,10 @@ public record Scenario(
         return !quick;
     }
 
-    /** The guarded broker's flood reaches the disk, or else is at least as large as the stock broker's. */
+    /**
+     * The guarded broker's flood reaches the disk, or else is at least as large as the stock
+     * broker's.
+     */
     Goal guardedGoal(RunResult stock) {
         long producerIds = Math.max(stock.producerIds(), (long) Pods.COUNT * PRODUCERS_OF_LEAK * roguePartitions);
         return reachesDisk() ? new Goal(0, ON_DISK) : new Goal(producerIds, producerIds);

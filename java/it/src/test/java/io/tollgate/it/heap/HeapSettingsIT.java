@@ -81,7 +81,7 @@ class HeapSettingsIT {
         try (BatchSender flood = heap.connect(2)) {
             assertEquals(0, flood.flood(FLOODED, PARTITIONS, 100_000, producers));
             heap.assertLine(
-                    "Tollgate in mode observe would pack producers: ", "topic flooded", "127.0.0.2", "mode = pack");
+                    "Tollgate in mode observe would pack producers: ", "topic flooded", "user admin", "mode = pack");
             assertEquals(0, heap.get("PackedEntries"));
             assertEquals(producers * PARTITIONS, broker.producerIdCount());
         } finally {

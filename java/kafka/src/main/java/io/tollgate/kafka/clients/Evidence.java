@@ -33,7 +33,9 @@ record Evidence(List<Period> periods, Predicate<Producer> isCause) {
     /** A flood's producers have had little time to write again, so nearly all must be abandoned. */
     private static final double ABANDONED_IN_FLOOD = 0.9;
 
-    /** Whether an application has enough new producers for one of the rules. That is quick to say. */
+    /**
+     * Whether an application has enough new producers for one of the rules. That is quick to say.
+     */
     static boolean isPossible(Application application, int perPeriod) {
         Sample sample = application.sample;
         return sample.count() >= LARGE_FLOOD
@@ -80,7 +82,8 @@ record Evidence(List<Period> periods, Predicate<Producer> isCause) {
                 .filter(period -> nowMs - period.startMs >= 2 * Sample.PERIOD_MS)
                 .toList();
         Predicate<Producer> isCause = counts.and(producer -> producer.isAbandoned(nowMs));
-        // An estimate from a sample varies, so a period may fall short if the others make up for it.
+        // An estimate from a sample varies, so a period may fall short if the others make up for
+        // it.
         List<Period> busy = withAtLeast(perPeriod / 2, older, isCause);
         double inBusiest = busy.stream()
                 .map(period -> Math.min(period.estimate(isCause), 1.5 * perPeriod))

@@ -71,7 +71,7 @@ public final class NewProducers {
             hasNewLeak |= isNew && isDue(group) && judge.judge(group, false, nowMs);
         }
         if (hasNewLeak) {
-            judge.publish();
+            judge.publish(nowMs);
         }
         return hasNewLeak;
     }
@@ -136,7 +136,7 @@ public final class NewProducers {
             }
         }
         synchronized (this) {
-            judge.publish();
+            judge.publish(nowMs);
         }
     }
 

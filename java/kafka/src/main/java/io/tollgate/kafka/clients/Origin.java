@@ -62,6 +62,10 @@ public record Origin(
         return id.length() < MAX_ID - 1 || !id.endsWith(CUT);
     }
 
+    String firstWord() {
+        return ClientIds.firstWordOf(id);
+    }
+
     /** Whether both use the same library for the same topic, and so may be one application. */
     boolean isLike(Origin other) {
         return library.equals(other.library) && topic.equals(other.topic) && isTransactional == other.isTransactional;

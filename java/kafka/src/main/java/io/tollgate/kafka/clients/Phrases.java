@@ -77,24 +77,35 @@ final class Phrases {
         if (periods.isEmpty()) {
             return "";
         }
-        List<Origin> all = originsOf(Sample.producersOf(periods, producer -> true));
-        String about = all.size() < sample.count() ? "about " : "";
-        Map<String, Double> shares = new LinkedHashMap<>();
-        for (Period period : periods) {
-            double share = (double) period.count / period.producers.size() / sample.count();
-            period.producers.forEach(producer -> shares.merge(producer.origin.shape(), share, Double::sum));
+        String named = shares(sample, Origin::shape, Phrases::clients);
+        if (named.isEmpty()) {
+            // IDs with random letters have no shape in common.
+            named = shares(
+                    sample,
+                    Origin::firstWord,
+                    origins -> clients(origins, origins.get(0).firstWord() + "*"));
         }
-        String named = shares.entrySet().stream()
-                .filter(shape -> Math.round(100 * shape.getValue()) >= 10)
-                .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
-                .limit(LISTED)
-                .map(shape -> about + Math.round(100 * shape.getValue()) + " % from "
-                        + clients(all.stream()
-                                .filter(origin -> origin.shape().equals(shape.getKey()))
-                                .toList()))
-                .collect(Collectors.joining("; "));
         return sample.count() + " new producer IDs in " + minutes(nowMs - periods.get(0).startMs) + ": "
                 + (named.isEmpty() ? "no client stands out" : named);
+    }
+
+    /** Names the largest groups of a sample. */
+    private static String shares(Sample sample, Function<Origin, String> groupOf, Function<List<Origin>, String> name) {
+        Map<String, Double> shares = new LinkedHashMap<>();
+        for (Period period : sample.periods()) {
+            double share = (double) period.count / period.producers.size() / sample.count();
+            period.producers.forEach(producer -> shares.merge(groupOf.apply(producer.origin), share, Double::sum));
+        }
+        List<Origin> all = originsOf(Sample.producersOf(sample.periods(), producer -> true));
+        Map<String, List<Origin>> groups = all.stream().collect(Collectors.groupingBy(groupOf));
+        String about = all.size() < sample.count() ? "about " : "";
+        return shares.entrySet().stream()
+                .filter(group -> Math.round(100 * group.getValue()) >= 10)
+                .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
+                .limit(LISTED)
+                .map(group -> about + Math.round(100 * group.getValue()) + " % from "
+                        + name.apply(groups.get(group.getKey())))
+                .collect(Collectors.joining("; "));
     }
 
     static String minutes(long ms) {

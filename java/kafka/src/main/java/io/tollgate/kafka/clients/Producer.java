@@ -2,7 +2,9 @@ package io.tollgate.kafka.clients;
 
 /** A producer that is followed through its requests, to see whether its client goes on using it. */
 final class Producer {
-    /** A producer that was in use for so long has served its client, even if that has since ended. */
+    /**
+     * A producer that was in use for so long has served its client, even if that has since ended.
+     */
     static final long LONG_LIFE_MS = 3 * 60_000;
 
     final Origin origin;

@@ -15,7 +15,9 @@ final class Sample {
     /** The most producers of one period that are followed. */
     static final int SIZE = 32;
 
-    /** The estimated heap bytes of an empty period, and of a followed producer without its origin. */
+    /**
+     * The estimated heap bytes of an empty period, and of a followed producer without its origin.
+     */
     private static final int PERIOD_BYTES = 128;
 
     static final int PRODUCER_BYTES = 80;

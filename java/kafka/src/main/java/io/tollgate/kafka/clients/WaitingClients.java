@@ -13,7 +13,8 @@ import java.util.function.Predicate;
  * others than those that use the quota, and they are the applications that stand still. So each
  * shape of ID has its place, however small its share is.
  *
- * <p>Bounded: {@value #MAX_BYTES} bytes. Beyond that, the account goes whose last refusal is oldest.
+ * <p>Bounded: {@value #MAX_BYTES} bytes. Beyond that, the account goes whose last refusal is
+ * oldest.
  */
 public final class WaitingClients {
     static final int MAX_BYTES = 2 << 20;

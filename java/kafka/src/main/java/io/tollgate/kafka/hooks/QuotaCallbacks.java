@@ -88,8 +88,9 @@ public final class QuotaCallbacks {
     }
 
     /**
-     * Whether an entity in ZooKeeper neither has nor had a key of Kafka's own. Kafka must not hear of
-     * such an entity: it would note the entity's kind for good, and keep sensors for each client ID.
+     * Whether an entity in ZooKeeper neither has nor had a key of Kafka's own. Kafka must not hear
+     * of such an entity: it would note the entity's kind for good, and keep sensors for each client
+     * ID.
      */
     public static boolean isOnlyOurs(Object quotaManagers, Object user, Object clientId, Object quotas) {
         try {

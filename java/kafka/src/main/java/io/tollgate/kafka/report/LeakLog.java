@@ -21,7 +21,9 @@ public final class LeakLog {
     private final StopAdvice advice;
     /** When each leak got its last warning, by its title. */
     private final Map<String, Long> warnedMs = new HashMap<>();
-    /** The leaks that have ended since {@link #countedSinceMs}. They keep their places meanwhile. */
+    /**
+     * The leaks that have ended since {@link #countedSinceMs}. They keep their places meanwhile.
+     */
     private int recentlyEnded;
 
     private long countedSinceMs;

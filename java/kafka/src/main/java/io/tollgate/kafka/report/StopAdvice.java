@@ -61,7 +61,8 @@ public record StopAdvice(CurrentMode mode, LiveQuotas quotas, QuotaCommand comma
             return Optional.of("a quota only delays transactional producers" + instead);
         }
         if (name == null) {
-            return Optional.of("its client IDs vary so much that a name for them would match others, too" + instead);
+            return Optional.of("its client IDs have random letters, which only a star matches" + instead
+                    + ", or limit that name if no other client has it (docs/quotas.md)");
         }
         if (!isTelling(name)) {
             return Optional.of("its client ID has no word that tells it from other applications" + instead);

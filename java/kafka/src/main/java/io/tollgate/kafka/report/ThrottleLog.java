@@ -269,7 +269,7 @@ public final class ThrottleLog {
             return "Keep this quota for as long as the client leaks";
         }
         if (clients.hasLeak(account.user())) {
-            return "Keep this quota, because a client leaks. The command status says how to stop only that one";
+            return "Keep this quota, because a client leaks. Search this log for 'Tollgate sees' to find it";
         }
         if (clients.abandonsMost(account, nowMs)) {
             return "Keep this quota for now, because most of those producers have not written again";

@@ -88,16 +88,18 @@ final class BrokerMembership implements BudgetMember {
         beans.attribute(
                 "RemovalIdleSeconds", () -> Math.floorDiv(explainer.removal().idleMs(), 1_000L));
         beans.attribute("RemovalHeapBytes", stockLimit::removalHeapBytes);
-        beans.removalAnswer(() -> leak.get().isPresent()
-                ? RemovalCheck.LEAKS
-                : broker == null
-                        ? RemovalCheck.CANNOT_TELL
-                        : explainer.removalCheck().answer());
+        beans.removalAnswer(() -> leak.get().isPresent() ? RemovalCheck.LEAKS : answerWithoutLeak());
         beans.attribute("HeapRefusals", guard::refusalsDecided);
         beans.attribute("RefusedForHeap", guard::refusalsSent);
         beans.attribute("HeapSharedAccounts", budget.ledger::sharedAccountUses);
         beans.attribute("ClientSensorBytes", () -> usage.current(Kind.SENSORS));
         beans.attribute("ExpiredClientSensors", budget.keeper.steps().sensors()::expired);
+    }
+
+    private String answerWithoutLeak() {
+        return broker == null
+                ? RemovalCheck.CANNOT_TELL
+                : explainer.removalCheck().answer();
     }
 
     /**

@@ -119,6 +119,27 @@ class JudgeTest extends ClientsRig {
     }
 
     @Test
+    void a_leak_that_has_paused_gives_way_to_a_smaller_one_and_is_not_named_again() {
+        bring(5_000, i -> client(1, "checkout"));
+        forMinutes(6, () -> {});
+        bring(1_000, i -> client(2, "billing"));
+        assertEquals(List.of("billing", "checkout"), named());
+        forMinutes(20, () -> {
+            bring(20, i -> client(3, "cron"));
+            assertTrue(List.of("billing", "checkout").containsAll(named()), named()::toString);
+        });
+    }
+
+    @Test
+    void a_burst_among_a_users_steady_producers_does_not_outlive_its_verdict() {
+        for (int minute = 0; minute < 45; minute++) {
+            bring(minute == 20 ? 1_100 : 0, i -> client(1, "checkout-app"));
+            forMinutes(1, () -> bring(20, i -> client(3, "cron")));
+            assertTrue(List.of("checkout-app").containsAll(named()), named()::toString);
+        }
+    }
+
+    @Test
     void a_leak_keeps_its_topic_and_its_place_beside_one_of_its_size() {
         bring(1_000, i -> client(1, "checkout").writingTo(i % 10 == 0 ? "audit" : "orders"));
         forMinutes(10, () -> {
@@ -133,7 +154,7 @@ class JudgeTest extends ClientsRig {
     @ValueSource(strings = {"checkout-", "shop.checkout_", "checkout", ""})
     void ids_with_random_letters_are_a_leak_without_a_name(String beginning) {
         bring(1_500, i -> client(1, beginning + randomWord()));
-        assertEquals(List.of("*"), named());
+        assertEquals(List.of(ClientIds.firstWordOf(beginning) + "*"), named());
         assertTrue(producers.leaks().get(0).describe().matches(".* such as \"" + beginning + "[a-z]{12}\""));
     }
 
@@ -143,10 +164,12 @@ class JudgeTest extends ClientsRig {
                 .mapToObj(i -> "checkout-" + randomWord())
                 .toList();
         forMinutes(14, () -> bring(100, i -> client(i, ids.get(i))));
-        assertEquals(List.of("*"), named());
+        assertEquals(List.of("checkout-*"), named());
     }
 
-    /** 50 applications are deployed every two hours, twice in a row, and start five jobs a minute. */
+    /**
+     * 50 applications are deployed every two hours, twice in a row, and start five jobs a minute.
+     */
     @Test
     void hours_with_many_deployments_and_short_jobs_are_no_leak() {
         List<String> ids = IntStream.range(0, 50).mapToObj(i -> randomWord()).toList();

@@ -37,8 +37,14 @@ class SharesTest extends ClientsRig {
 
     @Test
     void nobody_is_named_if_all_shares_are_small() {
-        bring(20, i -> client(i, "app" + (char) ('a' + i)));
+        bring(20, i -> client(i, (char) ('a' + i) + "pp-name"));
         assertEquals("20 new producer IDs in 1 min: no client stands out", said());
+    }
+
+    @Test
+    void ids_with_random_letters_count_by_their_first_word() {
+        bring(20, i -> client(1, "notify-a" + (char) ('a' + i)));
+        assertTrue(said().contains("100 % from 10.0.0.1 client.id \"notify-*\""), said());
     }
 
     @Test

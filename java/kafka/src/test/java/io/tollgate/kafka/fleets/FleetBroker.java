@@ -30,7 +30,9 @@ final class FleetBroker extends FakeBroker implements Jvm, AutoCloseable {
     /** The time since the fleet's start. */
     long elapsedMs;
 
-    /** {@code LiveQuotas} passes the real time to the engine, so this time must not be behind it. */
+    /**
+     * {@code LiveQuotas} passes the real time to the engine, so this time must not be behind it.
+     */
     private final long originMs = Clock.nowMs();
 
     private final long seed;

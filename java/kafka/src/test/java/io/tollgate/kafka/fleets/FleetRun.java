@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
@@ -22,7 +23,10 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Runs one fleet, follows each command that the agent prints, and checks {@link FleetsTest}'s promises. */
+/**
+ * Runs one fleet, follows each command that the agent prints, and checks {@link FleetsTest}'s
+ * promises.
+ */
 final class FleetRun {
     private static final long TICK_MS = 20_000;
     private static final long NAMED_WITHIN_MS = 15 * App.MINUTE;
@@ -129,7 +133,7 @@ final class FleetRun {
         App app = producer.app();
         Leaking leak = leaks.computeIfAbsent(app, any -> new Leaking());
         long nowMs = broker.elapsedMs;
-        leak.isNamed |= isHeld;
+        leak.isNamed |= isHeld || leaks.keySet().stream().anyMatch(other -> standsFor(other, app));
         assertTrue(leak.isNamed || nowMs - app.leak().startMs() <= NAMED_WITHIN_MS, () -> "nothing names " + app);
         if (isHeld && leak.stoppedMs == null) {
             leak.stoppedMs = nowMs;
@@ -151,6 +155,14 @@ final class FleetRun {
             leak.escaped += nowMs - leak.freeSinceMs > NAMED_WITHIN_MS ? 1 : 0;
             assertTrue(nowMs - sinceMs <= NAMED_WITHIN_MS, () -> "no command stops " + app);
         }
+    }
+
+    /** Whether one leak's verdict holds for another, because they have the same IDs and user. */
+    private boolean standsFor(App named, App other) {
+        boolean areRandom = named.style() == IdStyle.RANDOM_LETTERS && other.style() == IdStyle.RANDOM_LETTERS;
+        return leaks.get(named).isNamed
+                && (areRandom || named.template().equals(other.template()))
+                && Objects.equals(named.user(), other.user());
     }
 
     private void checkEnd(App app, Leaking leak) {

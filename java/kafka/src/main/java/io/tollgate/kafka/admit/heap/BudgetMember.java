@@ -7,7 +7,9 @@ public interface BudgetMember extends AutoCloseable {
     /** Returns the guard that this broker's requests ask before they add producer state. */
     HeapGuard guard();
 
-    /** Whether the broker packs producer state, or is near its limit. Even a slow leak matters then. */
+    /**
+     * Whether the broker packs producer state, or is near its limit. Even a slow leak matters then.
+     */
     boolean isShortOfHeap();
 
     /** Joins the budget, and applies the broker's settings to it. */

@@ -147,9 +147,8 @@ public final class HeapDiagnostics {
      * none stands out. Only a leak has a client ID.
      */
     public String topSource(Optional<Leak> leak) {
-        Optional<String> user = leak.isPresent() ? leak.map(Leak::user) : top().flatMap(this::topUser);
-        return AgentLog.oneLine(user.orElse("")) + "\t"
-                + AgentLog.oneLine(leak.map(Leak::label).orElse("")) + "\t" + topTopic(leak);
+        return leak.map(Leak::source)
+                .orElseGet(() -> AgentLog.oneLine(top().flatMap(this::topUser).orElse("")) + "\t\t" + topTopic(leak));
     }
 
     /** Whether the broker packs producer state, or is near its limit. */
