@@ -154,9 +154,9 @@ class ExpectationsTest {
     }
 
     @Test
-    void theShortFloodIsAsLargeAsTheStockBrokersAndOnlyPacks() {
-        assertFalse(SHORT.guardedGoal(FAILED).isReached(300_000, true));
-        assertTrue(SHORT.guardedGoal(FAILED).isReached(300_001, false));
+    void theShortFloodShowsALeakInEachPodAndOnlyPacks() {
+        assertFalse(SHORT.guardedGoal(FAILED).isReached(1_000_000, true));
+        assertTrue(SHORT.guardedGoal(FAILED).isReached(1_000_001, false));
         assertEquals(
                 List.of(),
                 Expectations.failures(SHORT, MANY, FAILED, onlyPacked().result()));
