@@ -30,7 +30,21 @@ public record Origin(
     /** The estimated heap bytes of an origin, without the characters of its texts. */
     private static final int OWN_BYTES = 320;
 
+    private record Cached(Client client, Origin origin) {}
+
+    /** The latest result of {@link #of}, because a flood often has one client. Null at first. */
+    private static volatile Cached latest;
+
     public static Origin of(String user, Client client) {
+        Cached cached = latest;
+        if (cached == null || !cached.client.equals(client) || !cached.origin.user.equals(user)) {
+            cached = new Cached(client, read(user, client));
+            latest = cached;
+        }
+        return cached.origin;
+    }
+
+    private static Origin read(String user, Client client) {
         String id = cut(client.id(), MAX_ID);
         String library = client.software().equals(Client.UNKNOWN)
                 ? ""

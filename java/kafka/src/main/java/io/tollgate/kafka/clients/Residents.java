@@ -12,6 +12,9 @@ import java.util.function.Predicate;
 final class Residents {
     private static final int MAX = 32;
     private static final int MAX_ALIKE = 4;
+    /** The time that a producer gets for its second request, before a flood can displace it. */
+    private static final long SHORTEST_STAY_MS = 10_000;
+
     private static final long SILENT_MS = 60 * 60_000;
 
     private final FollowedProducers followed;
@@ -27,17 +30,19 @@ final class Residents {
     void add(Producer producer, long nowMs) {
         Origin origin = producer.origin;
         int alike = 0;
+        Producer same = null;
         for (Producer other : producers) {
-            alike += other.origin.isLike(origin) ? 1 : 0;
+            if (other.origin.isLike(origin)) {
+                alike++;
+                same = other.origin.address().equals(origin.address()) ? other : same;
+            }
         }
-        Predicate<Producer> mayGo = other -> other.isAbandoned(nowMs);
-        Predicate<Producer> isAlike = other -> other.origin.isLike(origin);
-        Predicate<Producer> isSame = isAlike.and(other -> other.origin.address().equals(origin.address()));
+        Predicate<Producer> mayGo = other -> other.ageMs(nowMs) >= SHORTEST_STAY_MS && other.isAbandoned(nowMs);
         boolean hasRoom;
-        if (producers.stream().anyMatch(isSame)) {
-            hasRoom = dropNewest(isSame.and(mayGo));
+        if (same != null) {
+            hasRoom = mayGo.test(same) && dropNewest(same::equals);
         } else if (alike >= MAX_ALIKE) {
-            hasRoom = dropNewest(isAlike.and(mayGo));
+            hasRoom = dropNewest(other -> other.origin.isLike(origin) && mayGo.test(other));
         } else {
             hasRoom = producers.size() < MAX || dropNewest(mayGo);
         }
