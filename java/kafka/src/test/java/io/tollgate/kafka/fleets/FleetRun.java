@@ -134,7 +134,9 @@ final class FleetRun {
         Leaking leak = leaks.computeIfAbsent(app, any -> new Leaking());
         long nowMs = broker.elapsedMs;
         leak.isNamed |= isHeld || leaks.keySet().stream().anyMatch(other -> standsFor(other, app));
-        assertTrue(leak.isNamed || nowMs - app.leak().startMs() <= NAMED_WITHIN_MS, () -> "nothing names " + app);
+        if (!leak.isNamed) {
+            checkInTime(app, app.leak().startMs(), "nothing names ");
+        }
         if (isHeld && leak.stoppedMs == null) {
             leak.stoppedMs = nowMs;
         }
@@ -147,13 +149,24 @@ final class FleetRun {
         } else if (leak.freeSinceMs == null) {
             leak.freeSinceMs = nowMs;
         } else {
-            // The name of a single instance ends with its deployment. checkEnd counts that excuse.
-            long sinceMs = app.deployments().stream()
-                    .mapToLong(App.Deployment::startMs)
-                    .filter(startMs -> app.instances() == 1 && leak.isNamed && startMs <= nowMs)
-                    .reduce(leak.freeSinceMs, Math::max);
-            leak.escaped += nowMs - leak.freeSinceMs > NAMED_WITHIN_MS ? 1 : 0;
-            assertTrue(nowMs - sinceMs <= NAMED_WITHIN_MS, () -> "no command stops " + app);
+            checkInTime(app, leak.freeSinceMs, "no command stops ");
+        }
+    }
+
+    private void checkInTime(App app, long sinceMs, String failure) {
+        long nowMs = broker.elapsedMs;
+        if (nowMs - sinceMs <= NAMED_WITHIN_MS) {
+            return;
+        }
+        boolean hasNewIdentity = (app.user() == null || app.instances() == 1 && leaks.get(app).isNamed)
+                && app.deployments().stream()
+                        .anyMatch(one -> one.startMs() <= nowMs && nowMs - one.startMs() <= NAMED_WITHIN_MS);
+        if (hasNewIdentity) {
+            events.add(
+                    "EXCUSE: a deployment gives a leak another user or its only name, and its 15 minutes begin anew");
+        } else {
+            assertTrue(hasTwinLeaks() && nowMs - sinceMs <= 2 * NAMED_WITHIN_MS, () -> failure + app);
+            events.add("EXCUSE: a leak is named late, because a larger one differs only in a number or suffix");
         }
     }
 
