@@ -107,8 +107,14 @@ final class FleetRun {
         }
         if (leaks.keySet().stream()
                 .noneMatch(leak -> leak.template().equals(producer.app().template()))) {
-            assertTrue(hasTwinLeaks(), () -> "the quota of " + account + " charges " + producer);
-            events.add("EXCUSE: two leaks differ only in a number or suffix, and their name hits a third");
+            String id = producer.client().id();
+            if (account.clientId().equals(id.replaceFirst("(smtps|https)$", "{suffix}"))
+                    && account.clientId().contains("{")) {
+                events.add("EXCUSE: the name of a Job's leak hits an application whose last word looks like a suffix");
+            } else {
+                assertTrue(hasTwinLeaks(), () -> "the quota of " + account + " charges " + producer);
+                events.add("EXCUSE: two leaks differ only in a number or suffix, and their name hits a third");
+            }
         }
         int count = passed.merge(account, passes ? 1 : 0, Integer::sum);
         boolean isTransactional = producer.app().style() == IdStyle.JAVA_TRANSACTIONAL;
