@@ -53,7 +53,7 @@ public final class Guarded {
                 .toList();
     }
 
-    /** The agent's log lines about users without a quota who flood the broker. */
+    /** The agent's log lines about clients that leak. */
     public static List<String> floods(BrokerProcess broker) {
         return all(broker).filter(line -> line.contains(FLOOD)).toList();
     }

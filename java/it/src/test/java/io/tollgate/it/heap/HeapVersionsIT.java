@@ -322,7 +322,8 @@ class HeapVersionsIT {
             assertEquals(1, heap.get("StoreBlocked"));
             assertEquals(2, heap.get("HeapStep"));
             assertEquals(0, heap.get("Throttled"));
-            heap.assertLine("Tollgate refuses new producers: ", "topic flooded", "user ANONYMOUS", "127.0.0.2", "raw");
+            heap.assertLine("Tollgate refuses new producers: ", "topic flooded", "user ANONYMOUS", "127.0.0.2");
+            assertTrue(Guarded.floods(broker).getLast().contains("127.0.0.2 client.id \"raw\""));
 
             assertEquals(Errors.NONE, neighbour.send(FLOODED, 300_001, 0).error());
             assertEquals(new Stored(Errors.NONE, paused.offset()), neighbour.send(FLOODED, 300_000, 0));

@@ -80,7 +80,7 @@ class PackIT {
         assertTrue(packed >= PRODUCERS * PARTITIONS - heap.entriesIn(1), packed + " entries are packed");
         assertTrue(bytes > packed && bytes <= MAX_BYTES_PER_ENTRY * packed, bytes + " bytes for " + packed);
         heap.assertLine("Tollgate packs producers: ", "WARN", "topic flooded", "user ANONYMOUS", "127.0.0.2");
-        heap.assertLine("Tollgate sees a flood ", "WARN", "topic flooded", "user ANONYMOUS", "127.0.0.2", "raw");
+        assertTrue(Guarded.floods(broker).get(0).contains("user ANONYMOUS, at 127.0.0.2 client.id \"raw\""));
         assertEquals(1, heap.lines("Tollgate packs").size());
 
         assertEquals(0, heap.get("Unpacked"));

@@ -226,7 +226,7 @@ final class ForecastRun implements AutoCloseable {
                 warnings + " for " + horizons + " horizons");
         String last = warnings.get(warnings.size() - 1);
         String beginning = drawn.mode.equals("pack") ? "expects that mode enforce would " : "expects to ";
-        for (String part : List.of(beginning + "refuse new producers", "user leak", "orders-sink", drawn.habit.cure)) {
+        for (String part : List.of(beginning + "refuse new producers", "user leak", "at 0.0.0.1", drawn.habit.cure)) {
             assertTrue(last.contains(part), part + " is not in: " + last);
         }
     }

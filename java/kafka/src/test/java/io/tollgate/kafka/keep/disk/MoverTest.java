@@ -126,7 +126,7 @@ class MoverTest extends Simulation {
         assertEquals(1, lines("Tollgate is beyond the stock limit").size());
         assertEquals(1, broker.jmx("BeyondStockLimit"));
         String line = lines(MOVES).get(0);
-        assertTrue(line.contains("topic flooded") && line.contains("user leak (100 %; "), line);
+        assertTrue(line.contains("topic flooded") && line.contains("is client.id \"app\" of user leak"), line);
         idle(WINDOW + MINUTE);
         assertEquals(1, lines("Tollgate no longer moves producers to disk").size());
     }
